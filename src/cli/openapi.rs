@@ -62,8 +62,9 @@ fn proofs(http: &Http) -> BTreeMap<String, Vec<Security>> {
 
 /// Returns the document of each listener, which the gateway serves at `/openapi.json`.
 pub(super) fn documents(http: &Http, plans: &[Arc<Plan>]) -> BTreeMap<String, Document> {
+    let proofs = proofs(http);
     let document = |(name, settings): (&String, &crate::config::http::Listener)| {
-        let (listener, url, proofs, plans) = (name.clone(), settings.url.clone(), proofs(http), plans.to_vec());
+        let (listener, url, proofs, plans) = (name.clone(), settings.url.clone(), proofs.clone(), plans.to_vec());
         let write = move || {
             let about = Listener { name: &listener, url: url.as_deref(), title: TITLE, version: VERSION };
             openapi(plans.iter().map(AsRef::as_ref), &about, &proofs).to_string()

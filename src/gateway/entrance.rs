@@ -1,7 +1,8 @@
 //! The way of a request through the gateway. Everything that can be refused without the body is refused before it is read.
 
-use http::StatusCode;
 use http::header::{ALLOW, CONNECTION, CONTENT_LENGTH, HeaderValue, RETRY_AFTER, WWW_AUTHENTICATE};
+use http::request::Parts;
+use http::{Method, StatusCode};
 use trunkline_http::callers::{Caller, Denied};
 use trunkline_http::rate::{Quota, Rate};
 use trunkline_http::server::{Request, Response};
@@ -69,18 +70,7 @@ async fn route(
             }
             return Ok(response);
         }
-        Found::Nothing if path == OPENAPI && request.head.method == http::Method::GET => {
-            let Some(document) = now.settings.documents.get(&entrance.listener) else {
-                return Ok(problem(StatusCode::NOT_FOUND, "There is nothing at this path"));
-            };
-            let body = String::clone(document);
-            return Ok(fixed(&FixedResponse { body, content_type: Some("application/json".to_owned()) }));
-        }
-        // One route that is paused must not keep requests from all others, so only the connection to the broker counts.
-        Found::Nothing if path == READY && request.head.method == http::Method::GET => {
-            return Ok(if entrance.shared.inlet.is_connected() { empty(StatusCode::OK) } else { unavailable() });
-        }
-        Found::Nothing => return Ok(problem(StatusCode::NOT_FOUND, "There is nothing at this path")),
+        Found::Nothing => return Ok(without_route(entrance, now, &request.head)),
     };
     access.route = Some(Text::from(plan.name()));
     let listener = now.settings.listeners.get(&entrance.listener);
@@ -134,6 +124,22 @@ async fn route(
             let deliver = |message| deliver(entrance, now, plan, door, message, &caller);
             Ok(repeated::once(&**store, key, message, door.timeout, deliver).await)
         }
+    }
+}
+
+/// Answers a request to a path that no route has. Two of these paths belong to the gateway.
+fn without_route(entrance: &Entrance, now: &Now, head: &Parts) -> Response {
+    let nothing = || problem(StatusCode::NOT_FOUND, "There is nothing at this path");
+    match head.uri.path() {
+        _ if head.method != Method::GET => nothing(),
+        // One route that is paused must not keep requests from all others, so only the connection to the broker counts.
+        READY if entrance.shared.inlet.is_connected() => empty(StatusCode::OK),
+        READY => unavailable(),
+        OPENAPI => now.settings.documents.get(&entrance.listener).map_or_else(nothing, |document| {
+            let body = String::clone(document);
+            fixed(&FixedResponse { body, content_type: Some("application/json".to_owned()) })
+        }),
+        _ => nothing(),
     }
 }
 

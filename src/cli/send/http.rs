@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use trunkline_http::client::{Client, Request, Settings};
-use url::Url;
+use url::{Position, Url};
 
 use crate::cli::{Exit, broker_session, output};
 use crate::config::http::Listener;
@@ -75,7 +75,7 @@ fn url(listener: &Listener, door: &Door, headers: &Headers) -> Result<Url, Strin
 
 fn request(door: &Door, url: &Url, message: Message) -> Result<Request, String> {
     let method = door.method.name().parse().map_err(|_| format!("`{door}` has an unknown method"))?;
-    let path = url.query().map_or_else(|| url.path().to_owned(), |query| format!("{}?{query}", url.path()));
+    let path = url[Position::BeforePath..Position::AfterQuery].to_owned();
     let mut headers = HeaderMap::new();
     let content_type = message.properties.content_type.as_deref().map(|kind| ("content-type", kind));
     let given = message.headers.iter().filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)));
