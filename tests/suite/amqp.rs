@@ -9,6 +9,7 @@ use trunkline::endpoint::{Adapter, BrokerAddress, EndpointError, SendError, Sett
 use trunkline::message::{Field, Text};
 
 use crate::broker::{bound, ctl, message, one_queue, open, queue, script, session, soon, to_queue, unique, variable};
+use crate::daemon::VirtualHost;
 use crate::slow_disk;
 
 async fn take(source: &mut dyn Source, count: usize) -> Vec<trunkline::endpoint::Delivery> {
@@ -315,4 +316,22 @@ async fn survives_an_alarm_and_the_death_of_the_broker() {
     let again = take(source.as_mut(), 1).await.remove(0);
     assert_eq!(again.message.properties.message_id.as_deref(), Some("during"), "the broker has kept it");
     script(&["stop", "faults"]);
+}
+
+/// RabbitMQ closes a channel whose delivery stays unacknowledged, so a single reply must not wait for a whole batch.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_single_reply_is_acknowledged() {
+    let host = VirtualHost::new().await;
+    let session = open(host.url()).await;
+    let mut replies = session.replies().await.expect("a queue");
+    let sink = session.sink().await.expect("a lane");
+    sink.send(&to_queue(&replies.address().into()), message("m", "x")).await.expect("confirmed");
+    soon("the reply", replies.receive()).await.expect("the queue lives");
+    tokio::spawn(async move { replies.receive().await });
+    soon("the acknowledgement", async {
+        while ctl(&["list_queues", "-p", host.name(), "--no-table-headers", "messages"]).trim() != "0" {
+            tokio::task::yield_now().await;
+        }
+    })
+    .await;
 }

@@ -1,27 +1,36 @@
-//! The private reply queue. It is exclusive, and replies are acknowledged immediately, because a reply is worthless
-//! without its request.
+//! The private reply queue. It is exclusive, because a reply is worthless without its request.
+//!
+//! Replies are acknowledged only so that the prefetch limits their memory. One command acknowledges many of them.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
-use crate::endpoint::{BoxFuture, EndpointError, Replies, Settlement, Source};
+use tokio::time::sleep;
+
+use crate::endpoint::{BoxFuture, Delivery, EndpointError, Replies, Settlement, Source, Tag};
 use crate::message::Message;
 
 use super::source::AmqpSource;
 
-/// The number of replies that are received at a time.
-const BATCH: usize = 256;
+/// The most replies that the broker sends before it waits for an acknowledgement.
+pub(super) const PREFETCH: u16 = 256;
+/// The number of replies that are acknowledged together, long before the broker waits.
+const BATCH: usize = PREFETCH as usize / 4;
+/// The time without a new reply after which a smaller batch is acknowledged.
+const IDLE: Duration = Duration::from_millis(100);
 
 /// A consumer of an exclusive queue, which lives as long as the connection.
 pub(super) struct AmqpReplies {
     address: String,
     source: AmqpSource,
-    /// Replies that are acknowledged but not yet delivered.
+    /// Replies that are received but not yet delivered.
     ready: VecDeque<Message>,
+    unacknowledged: Vec<Tag>,
 }
 
 impl AmqpReplies {
     pub(super) fn new(address: String, source: AmqpSource) -> Self {
-        Self { address, source, ready: VecDeque::new() }
+        Self { address, source, ready: VecDeque::new(), unacknowledged: Vec::new() }
     }
 
     async fn next(&mut self) -> Result<Message, EndpointError> {
@@ -29,13 +38,25 @@ impl AmqpReplies {
             if let Some(message) = self.ready.pop_front() {
                 return Ok(message);
             }
-            let batch = self.source.receive(BATCH).await?;
-            let last = batch.last().map(|delivery| delivery.tag);
-            self.ready.extend(batch.into_iter().map(|delivery| delivery.message));
-            if let Some(tag) = last {
-                self.source.settle(Settlement::AckThrough(tag)).await?;
+            if self.unacknowledged.len() >= BATCH {
+                self.acknowledge().await?;
+            }
+            tokio::select! {
+                biased;
+                batch = self.source.receive(BATCH) => {
+                    for Delivery { tag, message, .. } in batch? {
+                        self.unacknowledged.push(tag);
+                        self.ready.push_back(message);
+                    }
+                }
+                () = sleep(IDLE), if !self.unacknowledged.is_empty() => self.acknowledge().await?,
             }
         }
+    }
+
+    async fn acknowledge(&mut self) -> Result<(), EndpointError> {
+        let Some(last) = self.unacknowledged.drain(..).next_back() else { return Ok(()) };
+        self.source.settle(Settlement::AckThrough(last)).await
     }
 }
 

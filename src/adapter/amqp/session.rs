@@ -21,14 +21,11 @@ use super::declare::{declare, unbind};
 use super::error::within;
 use super::known::AsFound;
 use super::publisher::confirm_channel;
-use super::replies::AmqpReplies;
+use super::replies::{self, AmqpReplies};
 use super::silence::{Aside, responds};
 use super::sink::AmqpSink;
 use super::source::{AmqpSource, Owned, begin};
 use super::troubles::Sizes;
-
-/// The most replies that are prefetched.
-const REPLIES: u16 = 256;
 
 /// Both connections and their state.
 pub(super) struct Link {
@@ -184,7 +181,7 @@ impl Session for AmqpSession {
             let options = QueueDeclareOptions { exclusive: true, auto_delete: true, ..QueueDeclareOptions::default() };
             let queue = channel.queue_declare("".into(), options, FieldTable::default());
             let name = within("declaring a reply queue", queue).await?.name().to_string();
-            let source = consume(Owned::of_queue(channel, &name), &name, REPLIES).await?;
+            let source = consume(Owned::of_queue(channel, &name), &name, replies::PREFETCH).await?;
             Ok(Box::new(AmqpReplies::new(name, source)) as Box<dyn Replies>)
         })
     }
