@@ -1,6 +1,5 @@
 //! Text formats of times, durations, long texts and digests: in headers, in the store, and for people.
 
-use std::fmt::Write;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use sha2::{Digest, Sha256};
@@ -36,11 +35,7 @@ pub fn spell(duration: Duration) -> String {
 
 /// Returns the SHA-256 in hexadecimal digits.
 pub(crate) fn digest(body: &[u8]) -> String {
-    Sha256::digest(body).iter().fold(String::with_capacity(64), |mut text, byte| {
-        // Writing to a string does not fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    format!("{:x}", Sha256::digest(body))
 }
 
 pub(crate) fn millis(time: SystemTime) -> u64 {

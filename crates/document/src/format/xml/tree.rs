@@ -11,6 +11,9 @@ use crate::message::Text;
 
 use super::names::{Names, Written};
 
+/// The number of different names for which a tree has room at first.
+const USUAL_NAMES: usize = 32;
+
 /// The index of an expanded name in its tree.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct NameId(pub u32);
@@ -194,6 +197,10 @@ impl Tree {
                 return id;
             }
             before = common.len();
+        }
+        if self.names.is_empty() {
+            self.names.reserve(USUAL_NAMES);
+            self.ids.reserve(USUAL_NAMES);
         }
         *self.ids.entry(name).or_insert_with_key(|name| {
             self.names.push(name.clone());
