@@ -51,7 +51,7 @@ steps:
 reply: {}
 ";
 
-fn envelope(content: &str) -> String {
+pub(super) fn envelope(content: &str) -> String {
     format!(
         r#"<s:Envelope xmlns:s="http://schemas.xmlsoap.org/soap/envelope/"><s:Body>{content}</s:Body></s:Envelope>"#
     )

@@ -9,7 +9,7 @@ use crate::runtime::header;
 
 use super::bus::Gateway;
 use super::participant::{Participant, json};
-use super::requests::settings;
+use super::requests::{envelope, settings};
 
 const GET: &str = "
 from: { http: { path: /get, callers: anyone } }
@@ -100,4 +100,35 @@ async fn a_confirmed_request_is_not_repeated_when_another_one_fails() {
     bus.daemon.stop().await;
     assert_eq!(erp.seen("/base/first").len(), 1);
     assert_eq!(erp.seen("/base/second").len(), 3);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_status_decides_about_an_error_page() {
+    const SOAP: &str = "
+from: { http: { path: /soap, callers: anyone } }
+steps: [call: { http: { target: erp, path: /soap, soap: {}, repeatable: true } }]
+reply: {}
+";
+    const CHAT: &str = "
+from: { http: { path: /chat, callers: anyone } }
+steps: [call: { http: { target: erp, path: /chat, success: .body.ok } }]
+reply: {}
+";
+    let page = |status, kind, body| Some((status, vec![("content-type", kind)], body));
+    let erp = Participant::start(move |seen| match (seen.path.as_str(), seen.earlier) {
+        ("/base/soap", 0) => page(500, "text/xml", envelope("<crashed/>")),
+        ("/base/soap", 1) => page(500, "text/html", "<h1>Internal Server Error".to_owned()),
+        ("/base/soap", _) => page(200, "text/xml", envelope("<done/>")),
+        (_, 0) => page(503, "text/html", "<h1>Service Unavailable".to_owned()),
+        (_, 1) => json(429, "{}"),
+        _ => json(200, r#"{"ok":true}"#),
+    })
+    .await;
+    let settings = settings(&erp);
+    let files = [("trunkline.yaml", &*settings), ("routes/soap.yaml", SOAP), ("routes/chat.yaml", CHAT)];
+    let bus = Gateway::start(&files).await;
+    let soap = bus.request(reqwest::Method::POST, "/soap", &[("content-type", "text/xml")], "<order/>").await;
+    let chat = bus.post("/chat", &[], "{}").await;
+    assert_eq!((soap.body.contains("<done"), chat.status), (true, 200), "{soap:?} {chat:?}");
+    bus.daemon.stop().await;
 }

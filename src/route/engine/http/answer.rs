@@ -33,9 +33,14 @@ impl Operation {
         match &self.body {
             Body::Message(_) => {}
             Body::Soap { .. } => {
-                let text = body::xml_text(&answer, limits)?;
-                let content = soap::unwrap(&text, limits);
-                match content.map_err(|violation| body::failure(violation.into(), Stage::Process))? {
+                let content = body::xml_text(&answer, limits).and_then(|text| {
+                    soap::unwrap(&text, limits).map_err(|violation| body::failure(violation.into(), Stage::Process))
+                });
+                // Without a fault, status 500 is an error like any other.
+                if self.success.is_none() && !matches!(content, Ok(soap::Content::Fault(_))) {
+                    self.check(status, &answer)?;
+                }
+                match content? {
                     soap::Content::Document(document) => answer.body = document.into(),
                     soap::Content::Fault(soap::Fault { is_of_sender, reason }) => {
                         let class = if is_of_sender { Class::Permanent } else { self.transient() };
@@ -99,7 +104,9 @@ impl Operation {
         let document = body::read(answer, None, limits, Stage::Process);
         let as_text = |_| Value::from(&*String::from_utf8_lossy(&answer.body));
         let input = members(answer, status, document.unwrap_or_else(as_text));
-        let judged = success.only(&input.into_iter().collect(), &Variables::default(), limits)?;
+        let judged = success.only(&input.into_iter().collect(), &Variables::default(), limits);
+        // The error page of a proxy has none of the members that the expression reads.
+        let judged = judged.or_else(|failure| self.check(status, answer).and(Err(failure)))?;
         let judged =
             judged.map_err(|count| success.failure(&format!("`success` must return one value, not {count}")))?;
         let member = |name: &str| match &judged {
@@ -124,6 +131,7 @@ impl Operation {
             let retry_after = text(&delay).and_then(|delay| parse_duration(&delay).or_else(|| seconds(&delay)));
             return Err(Failure { retry_after, ..reported(Class::Transient, reason, "") });
         }
+        self.check(status, answer)?;
         let reason = format!("`success` does not accept the answer of {} with status {status}", self.target);
         Err(reported(Class::Permanent, reason, ""))
     }
