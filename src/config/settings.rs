@@ -100,7 +100,8 @@ pub struct InFlight {
     pub total_bytes: Size,
     /// The number of messages in flight for all routes together, shared in the same way.
     pub total_messages: usize,
-    /// The number of requests of a route that can wait for their replies at a time.
+    /// The number of requests of a route that can wait for their replies at a time. The same number of HTTP
+    /// callers can wait for each route.
     pub calls: usize,
 }
 

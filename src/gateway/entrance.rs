@@ -1,16 +1,19 @@
 //! The way of a request through the gateway. Everything that can be refused without the body is refused before it is read.
 
+use std::sync::Arc;
+
 use http::header::{ALLOW, CONNECTION, CONTENT_LENGTH, HeaderValue, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::request::Parts;
 use http::{Method, StatusCode};
 use trunkline_http::callers::{Caller, Denied};
 use trunkline_http::rate::{Quota, Rate};
-use trunkline_http::server::{Request, Response};
+use trunkline_http::server::{self, Request, Response};
 
 use crate::endpoint::settings::FixedResponse;
-use crate::message::{Message, Text};
-use crate::route::Plan;
+use crate::message::{Message, Text, Value};
 use crate::route::plan::door::Door;
+use crate::route::{Plan, weight};
+use crate::runtime::InletError;
 use crate::telemetry::http::Access;
 
 use super::answer::{accepted, empty, fixed, of_failure, of_inlet, problem, replied, unavailable};
@@ -102,28 +105,44 @@ async fn route(
             Identified::NeedsBody => return refuse(deny(Denied::Unidentified("no proof".to_owned()), access)),
         },
     };
-    if let Some(response) = handshake::challenge(&caller, door, &body) {
+    if can_sign(now, &caller)
+        && let Some(response) = handshake::challenge(&body)
+    {
         return Ok(response);
     }
     let mut message = message::of_request(&request.head, body, door, values, &caller)
         .map_err(|failure| Box::new(of_failure(&failure, None)))?;
     let key = repeated::key(&request.head, plan, &caller)?;
     if let Some(key) = &key {
-        message.properties.message_id = Some(repeated::message_id(key, &message.body));
+        message.properties.message_id = Some(repeated::message_id(key, &message));
     }
     access.message_id = message.properties.message_id.clone();
-    check(plan, door, &message, || value(&caller, &request.peer, plan.limits()))
-        .map_err(|failure| Box::new(of_failure(&failure, message.properties.message_id.as_ref())))?;
+    let identity = if door.allow.is_some() { value(&caller, &request.peer, plan.limits()) } else { Value::Null };
+    let message = checked(entrance, plan, message, identity).await?;
+    let deliver = |message| async move {
+        deliver(entrance, now, plan, door, message, &caller).await.unwrap_or_else(|error| {
+            access.failed = Some(error.to_string());
+            of_inlet(&error)
+        })
+    };
     match key {
-        None => Ok(deliver(entrance, now, plan, door, message, &caller).await),
+        None => Ok(deliver(message).await),
         Some(key) => {
             let Some(store) = &entrance.shared.store else {
                 let detail = "The header `Idempotency-Key` is not supported, because the bus has no store";
                 return refuse(problem(StatusCode::BAD_REQUEST, detail));
             };
-            let deliver = |message| deliver(entrance, now, plan, door, message, &caller);
             Ok(repeated::once(&**store, key, message, door.timeout, deliver).await)
         }
+    }
+}
+
+/// Returns the message if the route accepts it from this caller.
+async fn checked(entrance: &Entrance, plan: &Arc<Plan>, message: Message, caller: Value) -> Result<Message, Refused> {
+    let (plan, id) = (Arc::clone(plan), message.properties.message_id.clone());
+    match entrance.shared.large.run(weight(&message), move || check(&plan, message, caller)).await {
+        Some(checked) => checked.or_else(|failure| refuse(of_failure(&failure, id.as_ref()))),
+        None => refuse(server::problem(StatusCode::INTERNAL_SERVER_ERROR)),
     }
 }
 
@@ -208,24 +227,19 @@ async fn deliver(
     door: &Door,
     message: Message,
     caller: &Caller,
-) -> Response {
+) -> Result<Response, InletError> {
     let inlet = &entrance.shared.inlet;
-    let id = message.properties.message_id.clone();
     if plan.reply().is_some() {
-        return match inlet.ask(plan.queue(), message, door.timeout).await {
-            Ok(reply) => replied(reply),
-            Err(error) => of_inlet(&error),
-        };
+        return inlet.ask(plan.queue(), message, door.timeout).await.map(replied);
     }
-    match inlet.put(plan.queue(), message).await {
-        Ok(()) => match &door.response {
-            Some(response) => fixed(response),
-            // Some senders of webhooks retry after any other status than 200.
-            None if can_sign(now, caller) => empty(StatusCode::OK),
-            None => accepted(id.as_ref()),
-        },
-        Err(error) => of_inlet(&error),
-    }
+    let id = message.properties.message_id.clone();
+    inlet.put(plan.queue(), message, door.timeout).await?;
+    Ok(match &door.response {
+        Some(response) => fixed(response),
+        // Some senders of webhooks retry after any other status than 200.
+        None if can_sign(now, caller) => empty(StatusCode::OK),
+        None => accepted(id.as_ref()),
+    })
 }
 
 /// Whether the caller sends signed webhooks. Not all of them have the id of their delivery.

@@ -2,11 +2,9 @@
 
 use http::StatusCode;
 use http::request::Parts;
-use trunkline_http::callers::Caller;
 use trunkline_http::server::Response;
 
 use crate::endpoint::settings::FixedResponse;
-use crate::route::plan::door::Door;
 
 use super::Now;
 use super::answer::{fixed, problem};
@@ -16,9 +14,8 @@ use super::table::{Found, Table};
 const LONGEST: usize = 1 << 10;
 
 /// Answers `{"type":"url_verification","challenge":…}` of Slack, which is signed like any other request.
-pub(super) fn challenge(caller: &Caller, door: &Door, body: &[u8]) -> Option<Response> {
-    let is_webhook = door.callers.as_ref().is_some_and(|callers| callers.contains(&caller.name));
-    if !is_webhook || body.len() > 4 * LONGEST || !body.starts_with(b"{") {
+pub(super) fn challenge(body: &[u8]) -> Option<Response> {
+    if body.len() > 4 * LONGEST || !body.starts_with(b"{") {
         return None;
     }
     let document: serde_json::Value = serde_json::from_slice(body).ok()?;

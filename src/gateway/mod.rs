@@ -10,6 +10,7 @@ mod check;
 mod cors;
 mod entrance;
 mod handshake;
+mod large;
 mod message;
 mod quotas;
 mod repeated;
@@ -33,6 +34,7 @@ use crate::route::Plan;
 use crate::runtime::Inlet;
 use crate::telemetry::http::Access;
 
+use large::LargeBodies;
 use quotas::Quotas;
 use table::Table;
 
@@ -86,6 +88,7 @@ struct Shared {
     /// The store for idempotency keys.
     store: Option<Arc<dyn Store>>,
     quotas: Quotas,
+    large: LargeBodies,
     now: RwLock<Arc<Now>>,
 }
 
@@ -113,7 +116,7 @@ impl Gateway {
     ) -> Result<Self, Error> {
         let listeners = settings.listeners.clone();
         let (quotas, now) = (Quotas::new(store.clone()), RwLock::new(Now::new(settings, plans)));
-        let shared = Arc::new(Shared { inlet, store, quotas, now });
+        let shared = Arc::new(Shared { inlet, store, quotas, large: LargeBodies::default(), now });
         let mut servers = BTreeMap::new();
         for (name, listener) in listeners {
             let address = listener.server.listen;
@@ -138,6 +141,7 @@ impl Gateway {
             }
         }
         *self.shared.now.write().unwrap_or_else(PoisonError::into_inner) = Now::new(settings, plans);
+        self.shared.inlet.retain(|queue| plans.iter().any(|plan| plan.queue() == queue));
     }
 
     /// Returns the callers, whose public keys a reload keeps.

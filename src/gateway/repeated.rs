@@ -14,6 +14,7 @@ use trunkline_http::server::Response;
 use crate::endpoint::store::{Change, Expect, LONGEST_KEY, Name, Store, StoreError, WhenFull};
 use crate::message::{Message, Text, header_names as names};
 use crate::route::Plan;
+use crate::route::engine::http::QUERY_PREFIX;
 use crate::route::notation::digest;
 
 use super::answer::{problem, unavailable};
@@ -31,7 +32,7 @@ const HEADERS: [&str; 3] = ["content-type", "content-encoding", names::OUTCOME];
 /// A request in the store, in front of the body of its response.
 #[derive(Debug, Serialize, Deserialize)]
 struct Record {
-    /// The SHA-256 of the request's body.
+    /// The [`fingerprint`] of the request.
     request: String,
     /// The status of the response; 0 while the request is running.
     status: u16,
@@ -54,9 +55,16 @@ pub(super) fn key(head: &Parts, plan: &Plan, caller: &Caller) -> Result<Option<N
 
 /// Returns the id of the message for a request with a key. It is the same in each repetition, so a route can recognize a
 /// message that it has processed although the caller got no response.
-pub(super) fn message_id(name: &Name, body: &[u8]) -> Text {
-    let digest = digest(&[name.key.as_bytes(), body].concat());
+pub(super) fn message_id(name: &Name, message: &Message) -> Text {
+    let digest = digest(&[name.key.as_bytes(), fingerprint(message).as_bytes()].concat());
     Text::from(digest.get(..32).unwrap_or_default())
+}
+
+/// Returns the SHA-256 of the body, followed by that of each query parameter. Headers can differ in a repetition.
+fn fingerprint(message: &Message) -> String {
+    let query = message.headers.iter().filter(|(name, _)| name.starts_with(QUERY_PREFIX));
+    let query = query.map(|(name, value)| digest(format!("{name}={}", value.as_str().unwrap_or_default()).as_bytes()));
+    std::iter::once(digest(&message.body)).chain(query).collect()
 }
 
 /// Delivers a message unless a request with this key was processed before.
@@ -67,7 +75,7 @@ pub(super) async fn once<F: Future<Output = Response>>(
     timeout: Duration,
     deliver: impl FnOnce(Message) -> F,
 ) -> Response {
-    let request = digest(&message.body);
+    let request = fingerprint(&message);
     let running = Record { request: request.clone(), status: 0, headers: Vec::new() };
     // If the bus crashes, the key is free again after the timeout of the request.
     match put(store, &name, Expect::Nothing, &running, b"", timeout).await {

@@ -22,7 +22,7 @@ pub(super) enum Found<'t> {
     Route {
         plan: &'t Arc<Plan>,
         door: &'t Door,
-        values: Vec<(String, String)>,
+        values: Vec<(String, Vec<u8>)>,
     },
     /// The path has only these methods.
     OtherMethods(String),
@@ -53,8 +53,7 @@ impl Table {
             let methods: Vec<&str> = with_doors().map(|(_, door)| Method::name(door.method)).collect();
             return Found::OtherMethods(methods.join(", "));
         };
-        // Invalid bytes are replaced.
-        let decode = |value: &str| percent_decode_str(value).decode_utf8_lossy().into_owned();
+        let decode = |value: &str| percent_decode_str(value).collect();
         let values = matched.params.iter().map(|(name, value)| (name.to_owned(), decode(value))).collect();
         Found::Route { plan, door, values }
     }

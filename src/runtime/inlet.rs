@@ -6,13 +6,14 @@ use std::time::{Duration, SystemTime};
 
 use tokio::sync::{oneshot, watch};
 
-use crate::endpoint::{BrokerAddress, EndpointError, Replies, SendError, Sink};
+use crate::endpoint::{EndpointError, Replies, SendError, Session};
 use crate::message::{Message, Text};
 use crate::route::engine::deadline;
 use crate::route::ports::signer::Signer;
 use crate::telemetry::events;
 
 use super::backoff::Backoff;
+use super::inlet_queue::InletQueue;
 use super::ports::new_id;
 use super::supervisor::{Broker, Shared};
 
@@ -28,8 +29,8 @@ pub enum InletError {
     /// There was no reply within the timeout. The message may have been processed.
     #[error("no reply within {0:?}")]
     NoReply(Duration),
-    /// Too many requests are waiting for their replies.
-    #[error("too many requests are waiting for their replies")]
+    /// Too many requests to the route are waiting.
+    #[error("too many requests to the route are waiting; the limit is `in_flight.calls`")]
     Busy,
 }
 
@@ -41,11 +42,12 @@ pub struct Inlet {
 
 /// The inlet on a live session.
 struct Connected {
-    sink: Arc<dyn Sink>,
+    session: Arc<dyn Session>,
     signer: Arc<Signer>,
     reply_to: Text,
-    /// The most requests that may wait.
+    /// The most requests to one route that may wait.
     limit: usize,
+    queues: Mutex<HashMap<Text, Arc<InletQueue>>>,
     waiting: Mutex<HashMap<Text, oneshot::Sender<Message>>>,
 }
 
@@ -62,7 +64,7 @@ impl Inlet {
         (Self { connected }, run(shared, sender))
     }
 
-    /// Whether messages can be accepted now.
+    /// Whether there is a connection to the broker.
     pub fn is_connected(&self) -> bool {
         self.connected.borrow().is_some()
     }
@@ -73,39 +75,43 @@ impl Inlet {
         let _stopping = self.connected.wait_for(Option::is_some).await.map(drop);
     }
 
+    /// Closes the publishers of the queues that are no longer used.
+    pub fn retain(&self, is_used: impl Fn(&Text) -> bool) {
+        if let Some(connected) = &*self.connected.borrow() {
+            connected.queues().retain(|name, _| is_used(name));
+        }
+    }
+
     /// Publishes a message to a queue. Resolves when the broker has confirmed it.
-    pub async fn put(&self, queue: &Text, mut message: Message) -> Result<(), InletError> {
+    pub async fn put(&self, queue: &Text, mut message: Message, timeout: Duration) -> Result<(), InletError> {
         let connected = self.connected()?;
+        let queue = connected.queue(queue);
+        let _admitted = queue.admit().ok_or(InletError::Busy)?;
         connected.signer.sign(&mut message);
-        let sent = connected.sink.send(&BrokerAddress::queue(queue.clone()), message);
-        sent.await.map_err(refused)
+        let sent = tokio::time::timeout(timeout, queue.send(message)).await;
+        sent.unwrap_or(Err(SendError::Overdue(timeout))).map_err(refused)
     }
 
     /// Publishes a request to a queue and waits for its reply.
     pub async fn ask(&self, queue: &Text, mut message: Message, timeout: Duration) -> Result<Message, InletError> {
         let connected = self.connected()?;
+        let queue = connected.queue(queue);
+        let _admitted = queue.admit().ok_or(InletError::Busy)?;
         let id = new_id();
         let (sender, reply) = oneshot::channel();
-        {
-            let mut waiting = connected.waiting();
-            if waiting.len() >= connected.limit {
-                return Err(InletError::Busy);
-            }
-            waiting.insert(id.clone(), sender);
-        }
+        connected.waiting().insert(id.clone(), sender);
         let _waiting = Waiting { of: &connected, id: id.clone() };
         message.properties.reply_to = Some(connected.reply_to.clone());
         message.properties.correlation_id = Some(id);
         deadline::set(&mut message, SystemTime::now(), timeout);
         connected.signer.sign(&mut message);
-        let sent = connected.sink.send(&BrokerAddress::queue(queue.clone()), message);
         let answered = async {
             tokio::pin!(reply);
             // A reply proves that the broker has the request, and is often faster than the confirm of a quorum queue.
             tokio::select! {
                 biased;
                 reply = &mut reply => return reply.map_err(|_| lost()),
-                sent = sent => sent.map_err(refused)?,
+                sent = queue.send(message) => sent.map_err(refused)?,
             }
             reply.await.map_err(|_| lost())
         };
@@ -114,7 +120,13 @@ impl Inlet {
 
     fn connected(&self) -> Result<Arc<Connected>, InletError> {
         let connected = self.connected.borrow().clone();
-        connected.ok_or_else(|| InletError::Unavailable("there is no connection to the broker".to_owned()))
+        let connected =
+            connected.ok_or_else(|| InletError::Unavailable("there is no connection to the broker".to_owned()))?;
+        // During an alarm, messages would pile up in the publishers.
+        match connected.session.blocked() {
+            Some(alarm) => Err(InletError::Unavailable(format!("the broker accepts no messages: {alarm}"))),
+            None => Ok(connected),
+        }
     }
 }
 
@@ -130,6 +142,20 @@ fn refused(error: SendError) -> InletError {
 }
 
 impl Connected {
+    fn queue(&self, name: &Text) -> Arc<InletQueue> {
+        let mut queues = self.queues();
+        if let Some(queue) = queues.get(name).filter(|queue| !queue.has_failed()) {
+            return Arc::clone(queue);
+        }
+        let queue = Arc::new(InletQueue::new(name.clone(), Arc::clone(&self.session), self.limit));
+        queues.insert(name.clone(), Arc::clone(&queue));
+        queue
+    }
+
+    fn queues(&self) -> MutexGuard<'_, HashMap<Text, Arc<InletQueue>>> {
+        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn waiting(&self) -> MutexGuard<'_, HashMap<Text, oneshot::Sender<Message>>> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -163,12 +189,13 @@ async fn run(shared: Arc<Shared>, state: watch::Sender<Option<Arc<Connected>>>) 
         let attempt = async {
             let Broker { adapter, signer } = shared.broker();
             let session = adapter.open().await?;
-            let (sink, replies) = futures_util::try_join!(session.sink(), session.replies())?;
+            let replies = session.replies().await?;
             let connected = Arc::new(Connected {
-                sink,
+                session,
                 signer,
                 reply_to: replies.address().into(),
                 limit: shared.settings.pending_calls,
+                queues: Mutex::default(),
                 waiting: Mutex::default(),
             });
             state.send_replace(Some(Arc::clone(&connected)));

@@ -16,7 +16,7 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio_util::sync::CancellationToken;
 
 /// The size from which a body takes milliseconds to read, validate and convert.
-pub(super) const LARGE: usize = 64 << 10;
+pub const LARGE: usize = 64 << 10;
 /// The number of cores that the routes' thread and the broker's client keep busy.
 const BUSY: usize = 2;
 /// The default limit for threads that process runs. The broker is the bottleneck, so more threads only wake each other.

@@ -12,6 +12,7 @@ use trunkline_http::rate::{Quota, Rate};
 
 use crate::message::Text;
 
+use super::log_writer::ACCESS;
 use super::names;
 
 /// A request on its way through the gateway. Values of the request never become labels of metrics.
@@ -28,6 +29,8 @@ pub struct Access {
     pub message_id: Option<Text>,
     /// The reason why the caller was not identified. The caller does not see it.
     pub denied: Option<String>,
+    /// The reason why the broker did not accept the message, or why it has no reply. The caller does not see it.
+    pub failed: Option<String>,
     /// The quota of the caller after this request.
     pub quota: Option<(Rate, Quota)>,
 }
@@ -45,21 +48,24 @@ impl Access {
             caller: None,
             message_id: None,
             denied: None,
+            failed: None,
             quota: None,
         }
     }
 
     /// Logs and counts the request with its response.
     pub fn end(self, status: StatusCode) {
-        let Self { method, path, address, began, route, caller, message_id, denied, quota: _ } = self;
+        let Self { method, path, address, began, route, caller, message_id, denied, failed, quota: _ } = self;
         let (route, caller) = (route.unwrap_or_default().to_string(), caller.as_deref().unwrap_or_default().to_owned());
         let (status, duration) = (status.as_u16(), began.elapsed());
-        let message_id = message_id.as_deref();
+        let (message_id, reason) = (message_id.as_deref(), failed.as_deref());
         match denied {
             Some(reason) => {
                 warn!(method, path, %address, route, status, ?duration, reason, "HTTP caller was not identified");
             }
-            None => info!(method, path, %address, route, caller, status, ?duration, message_id, "HTTP request"),
+            None => {
+                info!(name: ACCESS, method, path, %address, route, caller, status, ?duration, message_id, reason, "HTTP request");
+            }
         }
         histogram!(names::HTTP_DURATION, names::ROUTE => route.clone()).record(duration);
         let labels = [(names::ROUTE, route), (names::CALLER, caller), (names::STATUS, status.to_string())];

@@ -12,6 +12,7 @@ use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::FormatFields;
 use tracing_subscriber::fmt::format::{FmtSpan, Writer};
 
+use super::log_writer::LogWriter;
 use super::one_line::OneLine;
 
 /// The format of the log.
@@ -67,7 +68,7 @@ pub fn install(settings: &Settings) -> Result<(), Error> {
         .map_err(|error| Error::Level { level: level.to_owned(), reason: error.to_string() })?;
     let log = tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_writer(std::io::stderr)
+        .with_writer(LogWriter)
         .with_span_events(FmtSpan::NONE)
         .with_target(false);
     let installed = match settings.format {

@@ -2,6 +2,7 @@
 
 pub mod events;
 pub mod http;
+mod log_writer;
 pub mod logs;
 pub mod metrics;
 pub mod names;

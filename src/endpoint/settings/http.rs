@@ -31,7 +31,8 @@ pub struct HttpSource {
     /// The listener from `http.listeners` of the settings. It can be omitted if there is only one.
     #[serde(default)]
     pub listener: Option<Spanned<String>>,
-    /// The maximum time to wait for the reply, such as `5s`; 10 seconds if omitted, at most 15 minutes.
+    /// The maximum time to wait for the reply, such as `5s`; 10 seconds if omitted, at most 15 minutes. A route without
+    /// `reply` waits this long for the confirm of the broker.
     #[serde(default)]
     pub timeout: Option<Spanned<String>>,
     /// The request headers that become headers of the message, such as `x-shopify-topic`. No others do.
@@ -146,7 +147,8 @@ pub struct HttpTarget {
     pub graphql: Option<GraphQl>,
     /// A jq expression that decides whether an answer is a success, such as `.body.ok`. Its input has `status`, `headers`
     /// and `body`. It returns `true`, `{ retry: "30s" }` or `{ retry: 30 }` for a transient failure, or
-    /// `{ fail: "the reason" }` for a permanent one. If omitted, a status from 200 to 299 is a success.
+    /// `{ fail: "the reason" }` for a permanent one. If omitted, a status from 200 to 299 is a success. Any other
+    /// status also decides if the expression fails or returns something else.
     #[serde(default)]
     pub success: Option<Spanned<String>>,
     /// A jq expression that finds the next page of a list, such as `.links.next`. Its input has `status`, `headers` and

@@ -2,6 +2,7 @@
 //! apply at each stage.
 
 mod document;
+pub(crate) mod form;
 mod labels;
 mod relabel;
 

@@ -27,7 +27,7 @@ pub struct Door {
     pub roles: Vec<String>,
     /// Decides whether the caller may send the document.
     pub allow: Option<Expression>,
-    /// The maximum time to wait for the reply.
+    /// The maximum time to wait for the reply, or for the broker's confirm.
     pub timeout: Duration,
     /// The request headers that become headers of the message.
     pub headers: Vec<String>,

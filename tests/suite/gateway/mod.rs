@@ -3,7 +3,9 @@
 mod bus;
 mod callers;
 mod defaults;
+mod handshakes;
 mod hostile;
+mod isolation;
 mod lists;
 mod participant;
 mod repeated;
@@ -13,4 +15,5 @@ mod retries;
 mod sending;
 mod unavailable;
 mod unknown;
+mod values;
 mod webhooks;

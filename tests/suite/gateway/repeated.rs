@@ -6,11 +6,11 @@ use super::bus::Gateway;
 
 const LISTENER: &str = "http: { listeners: { main: { listen: 127.0.0.1:0 } } }\n";
 const HOOK: &str = "
-from: { http: { path: /orders, callers: anyone } }
+from: { http: { path: /orders, callers: anyone, query: [shop] } }
 steps: [to: { amqp: { routing_key: out } }]
 ";
 const ASK: &str = "
-from: { http: { path: /ask, callers: anyone } }
+from: { http: { path: /ask, callers: anyone, query: [shop] } }
 steps:
   - to: { amqp: { routing_key: out } }
   - filter: { when: .reply }
@@ -34,6 +34,7 @@ async fn a_repeated_request_has_one_message_and_one_response() {
             assert_eq!(again.header(header), first.header(header), "{header}");
         }
         assert_eq!(bus.post(path, &key, r#"{"other":1}"#).await.status, 422);
+        assert_eq!(bus.post(&format!("{path}?shop=other"), &key, body).await.status, 422);
         bus.is_empty("out").await;
     }
     bus.daemon.stop().await;

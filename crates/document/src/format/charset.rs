@@ -72,7 +72,7 @@ impl Charset {
     ///
     /// # Errors
     /// A violation of `rule` with the line and column of the first byte that has no character.
-    pub(super) fn decode<'a>(self, bytes: &'a [u8], rule: &'static str) -> Result<Cow<'a, str>, Violation> {
+    pub fn decode<'a>(self, bytes: &'a [u8], rule: &'static str) -> Result<Cow<'a, str>, Violation> {
         let refused = |text: &[u8], at: usize, message: &str| {
             Err(Refusal::new(rule, at, message).into_violation(String::new(), text))
         };

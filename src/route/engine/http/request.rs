@@ -14,8 +14,6 @@ use crate::route::engine::run::Run;
 use super::encode::{encode, header, segment, text};
 use super::{Body, Operation, Segment};
 
-const FORM: &str = "application/x-www-form-urlencoded";
-
 impl Operation {
     /// Returns the address of the request for a message, with its path, query and headers.
     pub(crate) fn address(&self, run: &mut Run<'_>) -> Result<Address, Failure> {
@@ -68,7 +66,7 @@ impl Operation {
             }
             Body::Message(BodyForm::Form) => {
                 request.body = form(&body::read(&request, None, run.limits(), Stage::Process)?)?.into();
-                Text::borrowed(FORM)
+                Text::borrowed(body::form::MEDIA_TYPE)
             }
             Body::Soap { version, action } => {
                 request.body = soap::wrap(&body::xml_text(&request, run.limits())?, *version).into();

@@ -1,0 +1,94 @@
+//! Forms and queries of HTTP (`application/x-www-form-urlencoded`). Unlike a browser, the bus replaces no invalid byte.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use percent_encoding::percent_decode;
+
+use crate::format::{Charset, json};
+use crate::message::{Failure, Kind, Limits, Message, Stage, Text, Value};
+
+use super::expand;
+use super::labels::Encoding;
+
+/// The media type of a form.
+pub(crate) const MEDIA_TYPE: &str = "application/x-www-form-urlencoded";
+
+/// Returns the names and values of a form or a query. Their bytes can be in any charset.
+pub(crate) fn fields(form: &[u8]) -> impl Iterator<Item = [Vec<u8>; 2]> {
+    form.split(|byte| *byte == b'&').filter(|field| !field.is_empty()).map(|field| {
+        let mut parts = field.splitn(2, |byte| *byte == b'=');
+        [parts.next(), parts.next()].map(|part| unescape(part.unwrap_or_default()))
+    })
+}
+
+fn unescape(part: &[u8]) -> Vec<u8> {
+    let spaced: Vec<u8> = part.iter().map(|byte| if *byte == b'+' { b' ' } else { *byte }).collect();
+    percent_decode(&spaced).collect()
+}
+
+/// Converts a body to a JSON object if it is a form. A field that comes several times becomes an array.
+pub(crate) fn to_json(message: &mut Message, limits: &Limits) -> Result<(), Failure> {
+    let media_type = message.properties.content_type.as_deref().and_then(|kind| kind.split(';').next());
+    if !media_type.is_some_and(|kind| kind.trim().eq_ignore_ascii_case(MEDIA_TYPE)) {
+        return Ok(());
+    }
+    let stage = Stage::Receive;
+    let refused = |kind, reason: String| Failure { stage, ..Failure::permanent(kind, reason) };
+    let encoding = Encoding::of(message).map_err(|reason| refused(Kind::ContentType, reason))?;
+    let form = if encoding.is_compressed { expand(&message.body, limits, stage)? } else { Cow::from(&*message.body) };
+    let charset = encoding.charset.unwrap_or(Charset::Utf8);
+    let mut members: BTreeMap<Text, Vec<Value>> = BTreeMap::new();
+    for (number, [name, value]) in (1..).zip(fields(&form)) {
+        if number > limits.nodes {
+            return Err(refused(Kind::Limit, format!("the form has more than {} fields", limits.nodes)));
+        }
+        let decode = |bytes: &[u8]| match charset.decode(bytes, "form-encoding") {
+            Ok(text) => Ok(Text::from(&*text)),
+            Err(invalid) => Err(refused(Kind::Syntax, format!("field {number} of the form: {}", invalid.message))),
+        };
+        members.entry(decode(&name)?).or_default().push(decode(&value)?.into());
+    }
+    let member = |(name, values): (Text, Vec<Value>)| match <[Value; 1]>::try_from(values) {
+        Ok([only]) => (name, only),
+        Err(several) => (name, Value::array(several)),
+    };
+    message.body = json::compact(&members.into_iter().map(member).collect()).into();
+    message.properties.content_type = Some(Text::borrowed("application/json"));
+    message.properties.content_encoding = None;
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read;
+
+    use flate2::Compression;
+    use flate2::read::GzEncoder;
+
+    use super::*;
+
+    fn form(body: &[u8]) -> Message {
+        let mut message = Message { body: body.to_vec().into(), ..Message::default() };
+        message.properties.content_type = Some(MEDIA_TYPE.into());
+        message
+    }
+
+    #[test]
+    fn a_compressed_form_is_expanded() {
+        let mut compressed = Vec::new();
+        GzEncoder::new(&b"a=1"[..], Compression::fast()).read_to_end(&mut compressed).unwrap();
+        let mut message = form(&compressed);
+        message.properties.content_encoding = Some("gzip".into());
+        to_json(&mut message, &Limits::default()).unwrap();
+        assert_eq!(message.body, r#"{"a":"1"}"#);
+        assert_eq!(message.properties.content_encoding, None);
+    }
+
+    #[test]
+    fn the_number_of_fields_is_limited() {
+        let limits = Limits { nodes: 2, ..Limits::default() };
+        assert!(to_json(&mut form(b"a&a"), &limits).is_ok());
+        assert_eq!(to_json(&mut form(b"a&a&a"), &limits).unwrap_err().kind, Kind::Limit);
+    }
+}
