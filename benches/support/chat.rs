@@ -17,7 +17,10 @@ const QUEUE: &str = "bench.chat";
 const PARTICIPANT: &str = "bench.chat.erp";
 /// Requests per round.
 const REQUESTS: u32 = 3_000;
-const ROUNDS: usize = 5;
+/// Enough rounds for a stable median. The throughput of a single one varies by a fifth.
+const ROUNDS: usize = 21;
+/// Rounds of the latency measurement.
+const LOADED_ROUNDS: usize = 7;
 /// Seconds of each latency measurement at half load.
 const LOADED: f64 = 4.0;
 
@@ -64,6 +67,7 @@ impl Chain {
 struct Measured {
     rates: Vec<f64>,
     cpu: Vec<f64>,
+    broker_cpu: Vec<f64>,
     p50: Vec<f64>,
     p99: Vec<f64>,
 }
@@ -83,15 +87,17 @@ pub async fn measure(client: &Client) {
             for (chain, measured) in CHAINS.iter().zip(&mut measured) {
                 let (running, mut visitors) = chain.start(client, &project).await;
                 visitors.send(REQUESTS / 5, f64::INFINITY).await;
-                let (started, before) = (Instant::now(), running.usage().cpu);
+                let (started, chain_cpu, broker_cpu) = (Instant::now(), running.usage().cpu, client.usage().cpu);
                 visitors.send(REQUESTS, f64::INFINITY).await;
                 measured.rates.push(f64::from(REQUESTS) / started.elapsed().as_secs_f64());
-                measured.cpu.push((running.usage().cpu - before) / f64::from(REQUESTS) * 1e3);
+                let per_request = |seconds: f64| seconds / f64::from(REQUESTS) * 1e3;
+                measured.cpu.push(per_request(running.usage().cpu - chain_cpu));
+                measured.broker_cpu.push(per_request(client.usage().cpu - broker_cpu));
                 running.stop().await;
             }
         }
         let load = measured.iter().map(|one| median(one.rates.clone())).fold(f64::INFINITY, f64::min) / 2.0;
-        for _ in 0..ROUNDS {
+        for _ in 0..LOADED_ROUNDS {
             for (chain, measured) in CHAINS.iter().zip(&mut measured) {
                 let (running, mut visitors) = chain.start(client, &project).await;
                 visitors.send(load as u32, load).await;
@@ -113,11 +119,13 @@ pub async fn measure(client: &Client) {
 }
 
 fn report(measured: &[Measured; 2], load: f64) {
-    println!("\n| `POST /api/chat` to a participant and back | requests/s | CPU ms/request | p50 ms | p99 ms |");
-    println!("| --- | ---: | ---: | ---: | ---: |");
-    for (chain, Measured { rates, cpu, p50, p99 }) in CHAINS.iter().zip(measured) {
-        let [rate, cpu, p50, p99] = [rates, cpu, p50, p99].map(|values| median(values.clone()));
-        println!("| {} | {rate:.0} | {cpu:.2} | {p50:.1} | {p99:.1} |", chain.title());
+    println!(
+        "\n| `POST /api/chat` to a participant and back | requests/s | CPU ms/request | broker CPU ms/request | p50 ms | p99 ms |"
+    );
+    println!("| --- | ---: | ---: | ---: | ---: | ---: |");
+    for (chain, Measured { rates, cpu, broker_cpu, p50, p99 }) in CHAINS.iter().zip(measured) {
+        let [rate, cpu, broker, p50, p99] = [rates, cpu, broker_cpu, p50, p99].map(|values| median(values.clone()));
+        println!("| {} | {rate:.0} | {cpu:.2} | {broker:.2} | {p50:.1} | {p99:.1} |", chain.title());
     }
     println!("\np50 and p99 at {load:.0} requests/s, half the throughput of the slower chain.\n");
     // Compares the rounds pairwise, because a disturbance usually affects neighboring rounds too.
