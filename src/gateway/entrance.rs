@@ -110,7 +110,8 @@ async fn route(
     {
         return Ok(response);
     }
-    let mut message = message::of_request(&request.head, body, door, values, &caller)
+    // `body` counts towards the limit of the listener until the response, also after a form is converted.
+    let mut message = message::of_request(&request.head, body.clone(), door, values, &caller)
         .map_err(|failure| Box::new(of_failure(&failure, None)))?;
     let key = repeated::key(&request.head, plan, &caller)?;
     if let Some(key) = &key {

@@ -63,9 +63,11 @@ impl Access {
             Some(reason) => {
                 warn!(method, path, %address, route, status, ?duration, reason, "HTTP caller was not identified");
             }
-            None => {
-                info!(name: ACCESS, method, path, %address, route, caller, status, ?duration, message_id, reason, "HTTP request");
-            }
+            None => info!(
+                name: ACCESS,
+                method, path, %address, route, caller, status, ?duration, message_id, reason,
+                "HTTP request"
+            ),
         }
         histogram!(names::HTTP_DURATION, names::ROUTE => route.clone()).record(duration);
         let labels = [(names::ROUTE, route), (names::CALLER, caller), (names::STATUS, status.to_string())];

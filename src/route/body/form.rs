@@ -1,6 +1,5 @@
 //! Forms and queries of HTTP (`application/x-www-form-urlencoded`). Unlike a browser, the bus replaces no invalid byte.
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use percent_encoding::percent_decode;
@@ -8,7 +7,6 @@ use percent_encoding::percent_decode;
 use crate::format::{Charset, json};
 use crate::message::{Failure, Kind, Limits, Message, Stage, Text, Value};
 
-use super::expand;
 use super::labels::Encoding;
 
 /// The media type of a form.
@@ -33,13 +31,15 @@ pub(crate) fn to_json(message: &mut Message, limits: &Limits) -> Result<(), Fail
     if !media_type.is_some_and(|kind| kind.trim().eq_ignore_ascii_case(MEDIA_TYPE)) {
         return Ok(());
     }
-    let stage = Stage::Receive;
-    let refused = |kind, reason: String| Failure { stage, ..Failure::permanent(kind, reason) };
+    let refused = |kind, reason: String| Failure { stage: Stage::Receive, ..Failure::permanent(kind, reason) };
     let encoding = Encoding::of(message).map_err(|reason| refused(Kind::ContentType, reason))?;
-    let form = if encoding.is_compressed { expand(&message.body, limits, stage)? } else { Cow::from(&*message.body) };
+    // The expanded body would wait for the broker outside the listener's limit for bodies.
+    if encoding.is_compressed {
+        return Err(refused(Kind::ContentType, "a compressed form is not supported; send it uncompressed".to_owned()));
+    }
     let charset = encoding.charset.unwrap_or(Charset::Utf8);
     let mut members: BTreeMap<Text, Vec<Value>> = BTreeMap::new();
-    for (number, [name, value]) in (1..).zip(fields(&form)) {
+    for (number, [name, value]) in (1..).zip(fields(&message.body)) {
         if number > limits.nodes {
             return Err(refused(Kind::Limit, format!("the form has more than {} fields", limits.nodes)));
         }
@@ -61,11 +61,6 @@ pub(crate) fn to_json(message: &mut Message, limits: &Limits) -> Result<(), Fail
 
 #[cfg(test)]
 mod tests {
-    use std::io::Read;
-
-    use flate2::Compression;
-    use flate2::read::GzEncoder;
-
     use super::*;
 
     fn form(body: &[u8]) -> Message {
@@ -75,14 +70,10 @@ mod tests {
     }
 
     #[test]
-    fn a_compressed_form_is_expanded() {
-        let mut compressed = Vec::new();
-        GzEncoder::new(&b"a=1"[..], Compression::fast()).read_to_end(&mut compressed).unwrap();
-        let mut message = form(&compressed);
+    fn a_compressed_form_is_refused() {
+        let mut message = form(b"a=1");
         message.properties.content_encoding = Some("gzip".into());
-        to_json(&mut message, &Limits::default()).unwrap();
-        assert_eq!(message.body, r#"{"a":"1"}"#);
-        assert_eq!(message.properties.content_encoding, None);
+        assert_eq!(to_json(&mut message, &Limits::default()).unwrap_err().kind, Kind::ContentType);
     }
 
     #[test]
