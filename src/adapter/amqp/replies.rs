@@ -6,6 +6,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
 
 use crate::endpoint::{BoxFuture, Delivery, EndpointError, Replies, Settlement, Source, Tag};
 use crate::message::Message;
@@ -23,14 +24,16 @@ const IDLE: Duration = Duration::from_millis(100);
 pub(super) struct AmqpReplies {
     address: String,
     source: AmqpSource,
+    /// The end of the session. The consumer itself does not notice the loss of the publishing connection.
+    dead: CancellationToken,
     /// Replies that are received but not yet delivered.
     ready: VecDeque<Message>,
     unacknowledged: Vec<Tag>,
 }
 
 impl AmqpReplies {
-    pub(super) fn new(address: String, source: AmqpSource) -> Self {
-        Self { address, source, ready: VecDeque::new(), unacknowledged: Vec::new() }
+    pub(super) fn new(address: String, source: AmqpSource, dead: CancellationToken) -> Self {
+        Self { address, source, dead, ready: VecDeque::new(), unacknowledged: Vec::new() }
     }
 
     async fn next(&mut self) -> Result<Message, EndpointError> {
@@ -48,6 +51,9 @@ impl AmqpReplies {
                         self.unacknowledged.push(tag);
                         self.ready.push_back(message);
                     }
+                }
+                () = self.dead.cancelled() => {
+                    return Err(EndpointError::Unavailable("the connection to the broker was lost".to_owned()));
                 }
                 () = sleep(IDLE), if !self.unacknowledged.is_empty() => self.acknowledge().await?,
             }

@@ -182,7 +182,7 @@ impl Session for AmqpSession {
             let queue = channel.queue_declare("".into(), options, FieldTable::default());
             let name = within("declaring a reply queue", queue).await?.name().to_string();
             let source = consume(Owned::of_queue(channel, &name), &name, replies::PREFETCH).await?;
-            Ok(Box::new(AmqpReplies::new(name, source)) as Box<dyn Replies>)
+            Ok(Box::new(AmqpReplies::new(name, source, self.link.dead.clone())) as Box<dyn Replies>)
         })
     }
 

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::broker::{open, script, soon};
+use crate::broker::{ctl, open, script, soon};
+use crate::daemon::VirtualHost;
 use crate::runtime::take;
 
 use super::bus::Gateway;
@@ -57,4 +58,18 @@ async fn a_broker_that_is_killed_loses_no_accepted_webhook() {
     }
     drop(bus);
     run(&["stop", NODE]).await.expect("stops");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_gateway_reconnects_if_only_its_publishing_connection_is_lost() {
+    let host = VirtualHost::new().await;
+    let bus = Gateway::start_at(host.url(), &[("trunkline.yaml", SETTINGS), ("routes/hook.yaml", HOOK)]).await;
+    assert_eq!(bus.post("/hooks", &[], "{}").await.status, 202);
+    let connections = ctl(&["list_connections", "pid", "vhost", "client_properties"]);
+    for line in connections.lines().filter(|line| line.contains(host.name()) && line.contains("trunkline publish")) {
+        ctl(&["close_connection", line.split('\t').next().expect("a pid"), "test"]);
+    }
+    soon("a new connection", async { while bus.post("/hooks", &[], "{}").await.status != 202 {} }).await;
+    bus.daemon.logged("the HTTP gateway cannot reach the broker").await;
+    bus.daemon.stop().await;
 }
