@@ -1,6 +1,6 @@
 # All commands of the project. The scripts are in scripts/.
 
-.PHONY: bench chaos chaos-cluster chaos-webhooks deb demo hostile-clients install interop rabbitmq4 schemathesis test
+.PHONY: bench chaos chaos-cluster chaos-webhooks deb demo hostile-clients install interop layout rabbitmq4 schemathesis test
 
 # Build the program and install it with shell completions: for the current user, or below PREFIX.
 install:
@@ -17,6 +17,10 @@ demo:
 # Compare the bus with a bare relay and the shovel, and measure the engine. Takes ten minutes; best on an idle machine.
 bench:
 	@scripts/bench
+
+# Record the functions that a running bus needs, so that the linker can group them. Needs valgrind.
+layout:
+	@scripts/layout
 
 # Download RabbitMQ 4 without installing it, to run the tests with it: see docs/reference/rabbitmq.md.
 rabbitmq4:
