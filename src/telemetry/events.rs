@@ -335,6 +335,9 @@ pub(super) mod tests {
     use std::io::{self, Write};
     use std::sync::{Arc, Mutex};
 
+    use tracing::Dispatch;
+    use tracing::subscriber::NoSubscriber;
+
     use super::*;
     use crate::message::Kind;
     use crate::telemetry::names::LOG_FIELDS;
@@ -359,6 +362,13 @@ pub(super) mod tests {
         }
     }
 
+    /// Sends the events of this thread to a subscriber.
+    pub(in crate::telemetry) fn log_to(subscriber: impl Into<Dispatch>, events: impl FnOnce()) {
+        // With a single subscriber, the first thread that reaches an event decides for all whether it is enabled.
+        let _second = Dispatch::new(NoSubscriber::new());
+        tracing::dispatcher::with_default(&subscriber.into(), events);
+    }
+
     #[test]
     fn every_line_is_json_and_every_field_is_named() {
         let lines = Lines::default();
@@ -372,7 +382,7 @@ pub(super) mod tests {
             .finish();
         let failure = Failure::permanent(Kind::Mapping, "no such key").in_step("erp");
         let properties = Properties { message_id: Some("m1".into()), ..Properties::default() };
-        tracing::subscriber::with_default(subscriber, || {
+        log_to(subscriber, || {
             starting("amqp", 6);
             postponed("chat/order", &properties, &failure, 3, "chat.order.retry.5000");
             held("chat/order", &properties, &failure, 3, Duration::from_secs(5));

@@ -130,7 +130,7 @@ mod tests {
     use super::*;
     use crate::message::{Failure, Kind, Properties};
     use crate::telemetry::events;
-    use crate::telemetry::events::tests::Lines;
+    use crate::telemetry::events::tests::{Lines, log_to};
 
     #[test]
     fn a_document_forges_no_line_of_the_log_for_people() {
@@ -138,7 +138,7 @@ mod tests {
         let lines = Lines::default();
         let writer = lines.clone();
         let log = tracing_subscriber::fmt().with_ansi(false).with_target(false).fmt_fields(HumanFields);
-        tracing::subscriber::with_default(log.with_writer(move || writer.clone()).finish(), || {
+        log_to(log.with_writer(move || writer.clone()).finish(), || {
             let properties = Properties { message_id: Some(forged.into()), ..Properties::default() };
             events::of_route(forged, Level::INFO, &properties, forged);
             let failure = Failure::permanent(Kind::Mapping, forged).in_step(forged);
