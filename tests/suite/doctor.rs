@@ -1,5 +1,6 @@
 //! `trunkline doctor` with a real broker: reports every difference and changes nothing.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
@@ -40,12 +41,13 @@ fn printed(output: &Output, host: &VirtualHost) -> String {
     ports.replace_all(&output.stderr, "HOST:PORT").replace(host.name(), "VHOST")
 }
 
-/// Returns everything in a virtual host.
-fn contents(host: &VirtualHost) -> String {
+/// Returns everything in a virtual host. The broker lists it in any order.
+fn contents(host: &VirtualHost) -> BTreeSet<String> {
     let list = |what: &[&str]| ctl(&[what, &["-p", host.name()]].concat());
-    list(&["list_queues", "name", "arguments", "messages"])
+    let all = list(&["list_queues", "name", "arguments", "messages"])
         + &list(&["list_exchanges", "name", "type"])
-        + &list(&["list_bindings", "source_name", "destination_name", "routing_key", "arguments"])
+        + &list(&["list_bindings", "source_name", "destination_name", "routing_key", "arguments"]);
+    all.lines().map(str::to_owned).collect()
 }
 
 fn exchange(name: &'static str, kind: &'static str) -> Exchange {
