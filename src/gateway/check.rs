@@ -1,7 +1,7 @@
 //! Checks of a message before it is published: its media type, the contract of the route, and the condition for callers.
 
 use crate::message::{Failure, Kind, Message, Stage, Value};
-use crate::route::body::form;
+use crate::route::body::{form, refused};
 use crate::route::engine::variables;
 use crate::route::{Plan, names_format, read};
 use crate::transform::Variables;
@@ -28,8 +28,4 @@ fn document(plan: &Plan, message: &Message) -> Result<Value, Failure> {
         return Err(refused(Kind::ContentType, format!("`{other}` is neither JSON nor XML")));
     }
     read(message, plan.accepts().map(AsRef::as_ref), plan.limits(), Stage::Receive)
-}
-
-fn refused(kind: Kind, reason: String) -> Failure {
-    Failure { stage: Stage::Receive, ..Failure::permanent(kind, reason) }
 }

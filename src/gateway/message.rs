@@ -7,8 +7,8 @@ use trunkline_http::callers::Caller;
 use uuid::Uuid;
 
 use crate::endpoint::SHORT_STRING;
-use crate::message::{Failure, Field, Headers, Kind, Message, Properties, Stage, Text, header_names as names};
-use crate::route::body::form;
+use crate::message::{Failure, Field, Headers, Kind, Message, Properties, Text, header_names as names};
+use crate::route::body::{form, refused};
 use crate::route::engine::http::{PATH_PREFIX, QUERY_PREFIX};
 use crate::route::plan::door::Door;
 
@@ -66,18 +66,14 @@ fn one(head: &Parts, name: &HeaderName) -> Result<Option<Text>, Failure> {
 /// Checks the value of a header or a parameter.
 fn text<'v>(name: &str, value: &'v [u8]) -> Result<&'v str, Failure> {
     if value.len() > LONGEST {
-        return Err(invalid(Kind::Limit, format!("the value of `{name}` is longer than {LONGEST} bytes")));
+        return Err(refused(Kind::Limit, format!("the value of `{name}` is longer than {LONGEST} bytes")));
     }
     if value.contains(&0) {
-        return Err(invalid(Kind::Syntax, format!("the value of `{name}` contains a null character")));
+        return Err(refused(Kind::Syntax, format!("the value of `{name}` contains a null character")));
     }
-    std::str::from_utf8(value).map_err(|_| invalid(Kind::Syntax, format!("the value of `{name}` is not UTF-8")))
+    std::str::from_utf8(value).map_err(|_| refused(Kind::Syntax, format!("the value of `{name}` is not UTF-8")))
 }
 
 fn repeated(name: &str) -> Failure {
-    invalid(Kind::Syntax, format!("`{name}` comes more than once"))
-}
-
-fn invalid(kind: Kind, reason: String) -> Failure {
-    Failure { stage: Stage::Receive, ..Failure::permanent(kind, reason) }
+    refused(Kind::Syntax, format!("`{name}` comes more than once"))
 }

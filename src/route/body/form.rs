@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use percent_encoding::percent_decode;
 
 use crate::format::{Charset, json};
-use crate::message::{Failure, Kind, Limits, Message, Stage, Text, Value};
+use crate::message::{Failure, Kind, Limits, Message, Text, Value};
 
-use super::labels::Encoding;
+use super::labels::{Encoding, media_type};
+use super::refused;
 
 /// The media type of a form.
 pub(crate) const MEDIA_TYPE: &str = "application/x-www-form-urlencoded";
@@ -27,11 +28,10 @@ fn unescape(part: &[u8]) -> Vec<u8> {
 
 /// Converts a body to a JSON object if it is a form. A field that comes several times becomes an array.
 pub(crate) fn to_json(message: &mut Message, limits: &Limits) -> Result<(), Failure> {
-    let media_type = message.properties.content_type.as_deref().and_then(|kind| kind.split(';').next());
-    if !media_type.is_some_and(|kind| kind.trim().eq_ignore_ascii_case(MEDIA_TYPE)) {
+    let content_type = message.properties.content_type.as_deref().unwrap_or_default();
+    if !media_type(content_type).eq_ignore_ascii_case(MEDIA_TYPE) {
         return Ok(());
     }
-    let refused = |kind, reason: String| Failure { stage: Stage::Receive, ..Failure::permanent(kind, reason) };
     let encoding = Encoding::of(message).map_err(|reason| refused(Kind::ContentType, reason))?;
     // The expanded body would wait for the broker outside the listener's limit for bodies.
     if encoding.is_compressed {

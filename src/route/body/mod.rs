@@ -90,6 +90,11 @@ pub(crate) fn weight(message: &Message) -> usize {
     if is_compressed(message) { most_expanded(bytes) } else { bytes }
 }
 
+/// Returns the failure of a message that is refused on arrival.
+pub(crate) fn refused(kind: Kind, reason: String) -> Failure {
+    Failure { stage: Stage::Receive, ..Failure::permanent(kind, reason) }
+}
+
 /// Converts violations into a failure. Its type depends on the first broken rule.
 pub(crate) fn failure(violations: Violations, stage: Stage) -> Failure {
     let rule = violations.iter().next().map(|first| first.rule.as_str()).unwrap_or_default();
