@@ -10,7 +10,9 @@ use trunkline_http::rate::{Quota, Rate};
 use trunkline_http::server::{self, Request, Response};
 
 use crate::endpoint::settings::FixedResponse;
+use crate::endpoint::store::Name;
 use crate::message::{Message, Text, Value};
+use crate::route::body::form;
 use crate::route::plan::door::Door;
 use crate::route::{Plan, weight};
 use crate::runtime::InletError;
@@ -111,15 +113,11 @@ async fn route(
         return Ok(response);
     }
     // `body` counts towards the limit of the listener until the response, also after a form is converted.
-    let mut message = message::of_request(&request.head, body.clone(), door, values, &caller)
+    let message = message::of_request(&request.head, body.clone(), door, values, &caller)
         .map_err(|failure| Box::new(of_failure(&failure, None)))?;
     let key = repeated::key(&request.head, plan, &caller)?;
-    if let Some(key) = &key {
-        message.properties.message_id = Some(repeated::message_id(key, &message));
-    }
-    access.message_id = message.properties.message_id.clone();
     let identity = if door.allow.is_some() { value(&caller, &request.peer, plan.limits()) } else { Value::Null };
-    let message = checked(entrance, plan, message, identity).await?;
+    let message = checked(entrance, plan, message, key.clone(), identity, access).await?;
     let deliver = |message| async move {
         deliver(entrance, now, plan, door, message, &caller).await.unwrap_or_else(|error| {
             access.failed = Some(error.to_string());
@@ -138,12 +136,31 @@ async fn route(
     }
 }
 
-/// Returns the message if the route accepts it from this caller.
-async fn checked(entrance: &Entrance, plan: &Arc<Plan>, message: Message, caller: Value) -> Result<Message, Refused> {
-    let (plan, id) = (Arc::clone(plan), message.properties.message_id.clone());
-    match entrance.shared.large.run(weight(&message), move || check(&plan, message, caller)).await {
-        Some(checked) => checked.or_else(|failure| refuse(of_failure(&failure, id.as_ref()))),
-        None => refuse(server::problem(StatusCode::INTERNAL_SERVER_ERROR)),
+/// Returns the message with its final body and id, if the route accepts it from this caller.
+async fn checked(
+    entrance: &Entrance,
+    plan: &Arc<Plan>,
+    mut message: Message,
+    key: Option<Name>,
+    caller: Value,
+    access: &mut Access,
+) -> Result<Message, Refused> {
+    let (plan, bytes) = (Arc::clone(plan), weight(&message));
+    let work = move || {
+        let converted = form::to_json(&mut message, plan.limits());
+        // After the conversion, the order of a form's fields makes no difference.
+        if let Some(key) = &key {
+            message.properties.message_id = Some(repeated::message_id(key, &message));
+        }
+        (converted.and_then(|()| check(&plan, &message, caller)), message)
+    };
+    let Some((verdict, message)) = entrance.shared.large.run(bytes, work).await else {
+        return refuse(server::problem(StatusCode::INTERNAL_SERVER_ERROR));
+    };
+    access.message_id = message.properties.message_id.clone();
+    match verdict {
+        Ok(()) => Ok(message),
+        Err(failure) => refuse(of_failure(&failure, access.message_id.as_ref())),
     }
 }
 

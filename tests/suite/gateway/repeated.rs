@@ -37,6 +37,10 @@ async fn a_repeated_request_has_one_message_and_one_response() {
         assert_eq!(bus.post(&format!("{path}?shop=other"), &key, body).await.status, 422);
         bus.is_empty("out").await;
     }
+    let headers = [("idempotency-key", "form"), ("content-type", "application/x-www-form-urlencoded")];
+    let form = async |body| bus.request(reqwest::Method::POST, "/orders", &headers, body).await;
+    let (first, reordered) = (form("a=1&b=2").await, form("b=2&a=1").await);
+    assert_eq!(first.json()["message_id"], reordered.header("trunkline-message-id"));
     bus.daemon.stop().await;
 }
 
