@@ -125,10 +125,17 @@ reply: {}
     })
     .await;
     let settings = settings(&erp);
-    let files = [("trunkline.yaml", &*settings), ("routes/soap.yaml", SOAP), ("routes/chat.yaml", CHAT)];
+    let optional = CHAT.replace("/chat", "/optional").replace(".body.ok", "'.body.ok?'");
+    let files = [
+        ("trunkline.yaml", &*settings),
+        ("routes/soap.yaml", SOAP),
+        ("routes/chat.yaml", CHAT),
+        ("routes/optional.yaml", &*optional),
+    ];
     let bus = Gateway::start(&files).await;
     let soap = bus.request(reqwest::Method::POST, "/soap", &[("content-type", "text/xml")], "<order/>").await;
     let chat = bus.post("/chat", &[], "{}").await;
     assert_eq!((soap.body.contains("<done"), chat.status), (true, 200), "{soap:?} {chat:?}");
+    assert_eq!(bus.post("/optional", &[], "{}").await.status, 200, "`success` has no value for the page");
     bus.daemon.stop().await;
 }

@@ -104,11 +104,11 @@ impl Operation {
         let document = body::read(answer, None, limits, Stage::Process);
         let as_text = |_| Value::from(&*String::from_utf8_lossy(&answer.body));
         let input = members(answer, status, document.unwrap_or_else(as_text));
-        let judged = success.only(&input.into_iter().collect(), &Variables::default(), limits);
+        let judged = success.only(&input.into_iter().collect(), &Variables::default(), limits).and_then(|only| {
+            only.map_err(|count| success.failure(&format!("`success` must return one value, not {count}")))
+        });
         // The error page of a proxy has none of the members that the expression reads.
         let judged = judged.or_else(|failure| self.check(status, answer).and(Err(failure)))?;
-        let judged =
-            judged.map_err(|count| success.failure(&format!("`success` must return one value, not {count}")))?;
         let member = |name: &str| match &judged {
             Value::Object(members) => members.get(name).cloned(),
             _ => None,
