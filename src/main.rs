@@ -2,12 +2,12 @@
 
 use std::process::ExitCode;
 
-use tikv_jemallocator::Jemalloc;
+use mimalloc::MiMalloc;
 
 /// One thread receives a message, another one processes it, and a third one writes it. With the allocator of the C
 /// library, they wait for each other, which costs an eighth of the total time.
 #[global_allocator]
-static ALLOCATOR: Jemalloc = Jemalloc;
+static ALLOCATOR: MiMalloc = MiMalloc;
 
 fn main() -> ExitCode {
     trunkline::cli::main()
