@@ -4,15 +4,14 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
+use ipnet::IpNet;
+
 #[cfg(test)]
 mod tests;
 
 /// A range of addresses, such as `10.0.0.0/8`, `::1/128`, or a single address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Network {
-    address: IpAddr,
-    prefix: u8,
-}
+pub struct Network(IpNet);
 
 /// A text that is not a network.
 #[derive(Debug, thiserror::Error)]
@@ -40,23 +39,18 @@ const SPECIAL: [Network; 16] = [
 ];
 
 const fn ipv4([a, b, c, d]: [u8; 4], prefix: u8) -> Network {
-    Network { address: IpAddr::V4(Ipv4Addr::new(a, b, c, d)), prefix }
+    Network(IpNet::new_assert(IpAddr::V4(Ipv4Addr::new(a, b, c, d)), prefix))
 }
 
 impl Network {
     /// Returns whether an address is in this network. An IPv4-mapped IPv6 address counts as IPv4.
     pub fn contains(&self, address: IpAddr) -> bool {
-        let (difference, bits) = match (self.address, address.to_canonical()) {
-            (IpAddr::V4(network), IpAddr::V4(address)) => (u128::from(network.to_bits() ^ address.to_bits()), 32),
-            (IpAddr::V6(network), IpAddr::V6(address)) => (network.to_bits() ^ address.to_bits(), 128),
-            _ => return false,
-        };
-        difference.checked_shr(bits - u32::from(self.prefix)).unwrap_or(0) == 0
+        self.0.contains(&address.to_canonical())
     }
 
     /// Returns whether two networks have an address in common.
     pub fn overlaps(&self, other: &Self) -> bool {
-        self.contains(other.address) || other.contains(self.address)
+        self.contains(other.0.addr()) || other.contains(self.0.addr())
     }
 }
 
@@ -70,29 +64,23 @@ impl FromStr for Network {
 
 impl fmt::Display for Network {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}/{}", self.address, self.prefix)
+        self.0.fmt(formatter)
     }
 }
 
+/// Parses a network. The parser of `ipnet` would accept the ambiguous `010.0.0.0/8`, and no single address.
 fn parse(text: &str) -> Option<Network> {
     let (address, prefix) = text.split_once('/').map_or((text, None), |(address, prefix)| (address, Some(prefix)));
     let address: IpAddr = address.parse().ok()?;
-    let bits: u8 = if address.is_ipv4() { 32 } else { 128 };
-    let prefix = match prefix {
-        None => bits,
-        Some(digits) if digits.bytes().all(|byte| byte.is_ascii_digit()) => digits.parse().ok()?,
-        Some(_) => return None,
+    let network = match prefix {
+        None => IpNet::from(address),
+        Some(digits) if digits.starts_with('+') => return None,
+        Some(digits) => IpNet::new(address, digits.parse().ok()?).ok()?,
     };
-    if prefix > bits {
-        return None;
-    }
-    match address.to_canonical() {
-        // `::ffff:10.0.0.0/104` is `10.0.0.0/8`.
-        IpAddr::V4(mapped) if address.is_ipv6() => {
-            Some(Network { address: mapped.into(), prefix: prefix.checked_sub(96)? })
-        }
-        _ => Some(Network { address, prefix }),
-    }
+    // `::ffff:10.0.0.0/104` is `10.0.0.0/8`.
+    let canonical = address.to_canonical();
+    let mapping_bits = if canonical == address { 0 } else { 96 };
+    IpNet::new(canonical, network.prefix_len().checked_sub(mapping_bits)?).ok().map(Network)
 }
 
 /// Returns whether an address belongs to the public internet.

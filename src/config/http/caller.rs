@@ -244,20 +244,10 @@ impl Caller {
 
 /// Reads a SHA-256 digest in hexadecimal digits.
 fn read_digest(text: &str) -> Result<[u8; 32], String> {
-    let wrong = || {
+    hex::FromHex::from_hex(text.trim()).map_err(|_| {
         "an API key is given by its SHA-256 digest, 64 hexadecimal digits; `trunkline token new` creates both"
             .to_owned()
-    };
-    let text = text.trim();
-    let mut digest = [0; 32];
-    if text.len() != 64 || !text.is_ascii() {
-        return Err(wrong());
-    }
-    for (at, byte) in digest.iter_mut().enumerate() {
-        let pair = text.get(2 * at..2 * at + 2).ok_or_else(wrong)?;
-        *byte = u8::from_str_radix(pair, 16).map_err(|_| wrong())?;
-    }
-    Ok(digest)
+    })
 }
 
 hides_secrets!(Caller, Jwt, Introspection, Signature);

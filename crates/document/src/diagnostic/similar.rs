@@ -5,7 +5,7 @@ pub fn did_you_mean<'a>(name: &str, candidates: impl IntoIterator<Item = &'a str
     let budget = ((name.chars().count() + 1) / 3).max(1);
     candidates
         .into_iter()
-        .map(|candidate| (if swapped(name, candidate) { 1 } else { distance(name, candidate) }, candidate))
+        .map(|candidate| (if swapped(name, candidate) { 1 } else { strsim::levenshtein(name, candidate) }, candidate))
         .filter(|(distance, _)| *distance <= budget)
         .min_by_key(|(distance, _)| *distance)
         .map(|(_, candidate)| candidate)
@@ -21,26 +21,6 @@ fn swapped(a: &str, b: &str) -> bool {
     a.len() == b.len() && sorted(a) == sorted(b)
 }
 
-/// Returns the Levenshtein distance.
-fn distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, ca) in a.chars().enumerate() {
-        let mut diagonal = i;
-        let mut left = i + 1;
-        if let Some(first) = row.first_mut() {
-            *first = left;
-        }
-        for (cb, cell) in b.iter().zip(row.iter_mut().skip(1)) {
-            let substituted = diagonal + usize::from(ca != *cb);
-            diagonal = *cell;
-            left = substituted.min(left + 1).min(diagonal + 1);
-            *cell = left;
-        }
-    }
-    row.last().copied().unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -51,12 +31,5 @@ mod tests {
         assert_eq!(did_you_mean("acepts", ["accepts", "from"]), Some("accepts"));
         assert_eq!(did_you_mean("ulr", ["url", "tls"]), Some("url"));
         assert_eq!(did_you_mean("banana", ["transform", "filter"]), None);
-    }
-
-    #[test]
-    fn measures_edits() {
-        assert_eq!(distance("kitten", "sitting"), 3);
-        assert_eq!(distance("", "abc"), 3);
-        assert_eq!(distance("abc", "abc"), 0);
     }
 }

@@ -18,7 +18,7 @@ pub fn new_api_key() -> io::Result<(String, String)> {
     let mut random = [0; 32];
     SystemRandom::new().fill(&mut random).map_err(|_| io::Error::other("the system has no random numbers"))?;
     let key = format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(random));
-    let digest = api_key_digest(&key).iter().map(|byte| format!("{byte:02x}")).collect();
+    let digest = hex::encode(api_key_digest(&key));
     Ok((key, digest))
 }
 

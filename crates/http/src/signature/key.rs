@@ -9,7 +9,6 @@ use ring::signature::{ECDSA_P256_SHA256_ASN1, ED25519, UnparsedPublicKey};
 use subtle::ConstantTimeEq;
 
 use super::Error;
-use super::encoding::from_hex;
 use super::scheme::Algorithm;
 
 /// The bytes before the point of a P-256 key in its `SubjectPublicKeyInfo`.
@@ -99,7 +98,7 @@ fn base64(text: &str) -> Result<Vec<u8>, Error> {
 }
 
 fn ed25519(text: &str) -> Result<Kind, Error> {
-    let key = from_hex(text).or_else(|| STANDARD.decode(text).ok()).filter(|key| key.len() == 32);
+    let key = hex::decode(text).ok().or_else(|| STANDARD.decode(text).ok()).filter(|key| key.len() == 32);
     let key =
         key.ok_or_else(|| Error("the key is not an Ed25519 public key of 32 bytes in base64 or hex".to_owned()))?;
     Ok(Kind::Public(UnparsedPublicKey::new(&ED25519, key)))

@@ -3,7 +3,6 @@
 use ring::digest::{SHA256, digest};
 
 use super::Scheme;
-use super::encoding::to_hex;
 
 /// A sender of webhooks with a handshake of its own, or with ids that are not unique.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +32,7 @@ impl Scheme {
     /// WooCommerce uses one ID for all deliveries of a webhook in the same second, so the digest of the body is added.
     pub(crate) fn unique_id(&self, id: String, body: &[u8]) -> String {
         match self.sender() {
-            Some(Sender::WooCommerce) => format!("{id}:{}", to_hex(digest(&SHA256, body).as_ref())),
+            Some(Sender::WooCommerce) => format!("{id}:{}", hex::encode(digest(&SHA256, body))),
             _ => id,
         }
     }

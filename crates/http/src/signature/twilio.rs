@@ -3,8 +3,6 @@
 use ring::digest::{SHA256, digest};
 use url::form_urlencoded;
 
-use super::encoding::to_hex;
-
 /// Returns the URL with and without its default port, each followed by the parameters of a form.
 ///
 /// For other bodies, the URL has a hash of the body. If the hash is wrong, there is no text that could be signed.
@@ -12,7 +10,7 @@ pub(super) fn signed_texts(url: &str, body: &[u8]) -> Vec<Vec<u8>> {
     let query = url.split_once('?').map_or("", |(_, query)| query);
     let hash = form_urlencoded::parse(query.as_bytes()).find(|(name, _)| name == "bodySHA256");
     let parameters = match hash {
-        Some((_, hash)) if hash.eq_ignore_ascii_case(&to_hex(digest(&SHA256, body).as_ref())) => String::new(),
+        Some((_, hash)) if hash.eq_ignore_ascii_case(&hex::encode(digest(&SHA256, body))) => String::new(),
         Some(_) => return Vec::new(),
         None => parameters(body),
     };
