@@ -1,19 +1,18 @@
-//! RabbitMQ's management API (HTTP, plugin `rabbitmq_management`), for facts that AMQP does not provide: bindings,
+//! RabbitMQ's management API (plugin `rabbitmq_management`), for facts that AMQP does not provide: bindings,
 //! policies, permissions and alarms. Read only.
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
-use base64::Engine;
-use http_body_util::{BodyExt, Empty, Limited};
-use hyper::header::{AUTHORIZATION, HOST};
-use hyper::{Request, StatusCode};
-use hyper_util::rt::TokioIo;
+use http::StatusCode;
+use percent_encoding::percent_decode_str;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
-use tokio::net::TcpStream;
-use tokio_util::task::AbortOnDropHandle;
+use trunkline_http::client::{self, Answer, Authentication, Client, Request, Settings, SettingsError};
 use url::Url;
+
+use super::amqp::AmqpSettings;
 
 /// The time limit of each request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -23,7 +22,10 @@ const LARGEST: usize = 16 << 20;
 /// A client of the API.
 pub struct Management {
     base: Url,
-    authorization: String,
+    user: String,
+    settings: Settings,
+    /// Created for the first request, so that checking an address needs no certificates.
+    client: OnceLock<Result<Client, SettingsError>>,
 }
 
 /// An error of the management API. No message shows the password.
@@ -124,31 +126,37 @@ pub struct Permission {
 }
 
 impl Management {
-    /// Parses an address such as `http://user:password@host:15672`.
+    /// Parses an address such as `http://user:password@host:15672`, or `https://…` for TLS.
     ///
     /// # Errors
     /// The address is invalid.
     pub fn new(address: &str) -> Result<Self, Error> {
         let wrong = |reason: &str| Error::BrokerAddress(reason.to_owned());
         let mut base = Url::parse(address).map_err(|error| wrong(&error.to_string()))?;
-        if base.scheme() != "http" || base.host_str().is_none() {
-            return Err(wrong("only `http` is supported"));
+        if !matches!(base.scheme(), "http" | "https") {
+            return Err(wrong("only `http` and `https` are supported"));
         }
         if base.username().is_empty() {
             return Err(wrong("it has no user name"));
         }
-        let decoded = |text: &str| {
-            let pair = format!("x={}", text.replace('+', "%2B"));
-            url::form_urlencoded::parse(pair.as_bytes()).next().map(|(_, value)| value.into_owned()).unwrap_or_default()
-        };
+        let decoded = |text: &str| percent_decode_str(text).decode_utf8_lossy().into_owned();
         let (user, password) = (decoded(base.username()), decoded(base.password().unwrap_or_default()));
-        let encoded = base64::engine::general_purpose::STANDARD.encode(format!("{user}:{password}"));
-        base.set_query(None);
-        base.set_fragment(None);
-        if base.set_password(None).is_err() || base.set_username(&user).is_err() {
+        if base.set_password(None).is_err() || base.set_username("").is_err() {
             return Err(wrong("it cannot have a user name"));
         }
-        Ok(Self { base, authorization: format!("Basic {encoded}") })
+        let root = base.join("/").map_err(|error| wrong(&error.to_string()))?;
+        let authentication = Some(Authentication::Basic { user: user.clone(), password });
+        let settings = Settings { authentication, private: true, answer_bytes: LARGEST, ..Settings::new(root) };
+        Ok(Self { base, user, settings, client: OnceLock::new() })
+    }
+
+    /// Uses the authority and the client certificate of the broker connection for `https`.
+    pub(crate) fn with_certificates(mut self, broker: &AmqpSettings) -> Self {
+        if self.base.scheme() == "https" {
+            self.settings.ca = broker.ca.clone().map(String::into_bytes);
+            self.settings.identity = broker.identity.clone().map(|(chain, key)| (chain.into(), key.into()));
+        }
+        self
     }
 
     /// Returns the broker's version. A user who is refused here has no access at all.
@@ -191,32 +199,28 @@ impl Management {
         if let Ok(mut segments) = url.path_segments_mut() {
             segments.pop_if_empty().push("api").extend(path);
         }
-        match tokio::time::timeout(REQUEST_TIMEOUT, self.answer(&url)).await {
-            Err(_) => Err(self.unavailable(format!("no response within {REQUEST_TIMEOUT:?}"))),
-            Ok(Err(error)) => Err(self.unavailable(error.to_string())),
-            Ok(Ok((StatusCode::NOT_FOUND, _))) => Ok(None),
-            Ok(Ok((StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN, _))) => {
-                Err(Error::Denied { at: self.at(), user: self.base.username().to_owned(), path: url.path().to_owned() })
+        let path = url.path();
+        let answer = self.answer(path).await?;
+        match answer.status {
+            StatusCode::NOT_FOUND => Ok(None),
+            StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {
+                Err(Error::Denied { at: self.at(), user: self.user.clone(), path: path.to_owned() })
             }
-            Ok(Ok((StatusCode::OK, body))) => serde_json::from_slice(&body)
+            StatusCode::OK => serde_json::from_slice(&answer.body)
                 .map(Some)
-                .map_err(|error| self.unavailable(format!("{} returned an unexpected body: {error}", url.path()))),
-            Ok(Ok((status, _))) => Err(self.unavailable(format!("{} returned {status}", url.path()))),
+                .map_err(|error| self.unavailable(format!("{path} returned an unexpected body: {error}"))),
+            status => Err(self.unavailable(format!("{path} returned {status}"))),
         }
     }
 
-    async fn answer(&self, url: &Url) -> Result<(StatusCode, Vec<u8>), Box<dyn std::error::Error + Send + Sync>> {
-        let stream = TcpStream::connect(self.at()).await?;
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-        let _connection = AbortOnDropHandle::new(tokio::spawn(connection));
-        let request = Request::get(url.path())
-            .header(HOST, self.at())
-            .header(AUTHORIZATION, &self.authorization)
-            .body(Empty::<&[u8]>::new())?;
-        let response = sender.send_request(request).await?;
-        let status = response.status();
-        let body = Limited::new(response.into_body(), LARGEST).collect().await?;
-        Ok((status, body.to_bytes().to_vec()))
+    async fn answer(&self, path: &str) -> Result<Answer, Error> {
+        use client::Error::{NotSent, Refused, Unknown};
+
+        let client = self.client.get_or_init(|| Client::new(self.settings.clone()));
+        let client = client.as_ref().map_err(|error| self.unavailable(error.to_string()))?;
+        let answer = client.send(Request::get(path), REQUEST_TIMEOUT).await;
+        // The request changes nothing, so it does not matter whether the broker has received it.
+        answer.map_err(|(NotSent(reason) | Unknown(reason) | Refused(reason))| self.unavailable(reason))
     }
 
     fn unavailable(&self, reason: String) -> Error {
@@ -243,10 +247,11 @@ mod tests {
     fn an_address_names_who_asks() {
         let management = Management::new("http://us%40er:p%2Bw+x@host:15672/rabbit/").expect("is one");
         assert_eq!(management.at(), "host:15672");
-        let given = management.authorization.strip_prefix("Basic ").expect("is basic");
-        let decoded = base64::engine::general_purpose::STANDARD.decode(given).expect("is base64");
-        assert_eq!(decoded, b"us@er:p+w+x");
-        for wrong in ["", "host:15672", "https://u:p@h", "http://h:15672", "http://u:secret@"] {
+        let Some(Authentication::Basic { user, password }) = management.settings.authentication else {
+            panic!("no credentials");
+        };
+        assert_eq!((user.as_str(), password.as_str()), ("us@er", "p+w+x"));
+        for wrong in ["", "host:15672", "ftp://u:p@h", "http://h:15672", "http://u:secret@"] {
             let error = Management::new(wrong).err().expect(wrong).to_string();
             assert!(!error.contains("secret"), "{error}");
         }

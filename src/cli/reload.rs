@@ -62,7 +62,7 @@ impl Running {
     /// Returns the management API that the settings name, and the virtual host of the routes.
     pub(super) fn manager(&self) -> Option<(Management, String)> {
         let Broker::Amqp(broker) = &self.settings.broker else { return None };
-        let api = Management::new(broker.management.as_deref()?).ok()?;
+        let api = Management::new(broker.management.as_deref()?).ok()?.with_certificates(self.connection.as_ref()?);
         let amqp = Amqp::new(self.connection.clone()?).ok()?;
         Some((api, amqp.virtual_host().to_owned()))
     }

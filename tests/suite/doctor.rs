@@ -148,9 +148,12 @@ fn without_a_broker_there_is_nothing_to_compare() {
     assert!(!refused.stderr.contains("s3cret"), "{refused:?}");
     let embedded = trunkline().args(["doctor", "--dir"]).arg(&path).env("TRUNKLINE__BROKER", "embedded").run();
     assert_eq!(embedded.code, 2, "{embedded:?}");
-    let wrong = doctor(&path, nobody, &["--management", "https://guest:s3cret@h"]);
+    let wrong = doctor(&path, nobody, &["--management", "ftp://guest:s3cret@127.0.0.1"]);
     assert_eq!(wrong.code, 2, "{wrong:?}");
-    assert!(wrong.stderr.contains("only `http` is supported") && !wrong.stderr.contains("s3cret"), "{wrong:?}");
+    assert!(
+        wrong.stderr.contains("only `http` and `https` are supported") && !wrong.stderr.contains("s3cret"),
+        "{wrong:?}"
+    );
     let broken = trunkline().args(["doctor", "--dir", "tests/cases/check/61-all-at-once"]).run();
     assert_eq!(broken.code, 2, "{broken:?}");
 }
@@ -212,7 +215,18 @@ async fn the_management_api_tells_the_rest() {
     let shown = regex::Regex::new(r"127\.0\.0\.1:\d+|\(RabbitMQ [^)]*\)").expect("is one");
     insta::assert_snapshot!(shown.replace_all(&found.stderr, "…"));
 
+    let https = variable("TRUNKLINE_TEST_MANAGEMENT_HTTPS_URL");
+    let untrusted = doctor(&path, &url, &["--management", &https]);
+    assert!(untrusted.code == 2 && untrusted.stderr.contains("certificate"), "{untrusted:?}");
+    let node = variable("TRUNKLINE_TEST_AMQP_DIR");
+    let tls = format!("{{ ca: '{node}/ca.pem', certificate: '{node}/client.pem', key: '{node}/client.key' }}");
+    std::fs::write(path.join("trunkline.yaml"), format!("broker: {{ tls: {tls} }}")).expect("written");
+    assert_eq!(doctor(&path, &url, &["--management", &https]).stderr, found.stderr);
+
     ctl(&["set_permissions", "guest", ".*", ".*", ".*"]);
+    let bus = Start::project(&path).at(&url).env("TRUNKLINE__BROKER__MANAGEMENT", &https).ready().await;
+    bus.logged("`refund.*` of exchange `shop`").await;
+    bus.stop().await;
     ctl(&["add_user", "viewer", "secret"]);
     ctl(&["set_user_tags", "viewer", "management"]);
     ctl(&["set_permissions", "viewer", "", "", ".*"]);

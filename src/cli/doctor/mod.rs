@@ -83,8 +83,10 @@ pub(super) fn run(dir: &Path, asked: &Options<'_>) -> Exit {
         return output::misuse("the broker is `embedded`: it is empty at every start", Some(hint));
     };
     let look = async {
-        let amqp = Amqp::new(connection.adapter(dir)?)?;
+        let settings = connection.adapter(dir)?;
+        let amqp = Amqp::new(settings.clone())?;
         let management = asked.management.or(connection.management.as_deref()).map(Management::new).transpose()?;
+        let management = management.map(|api| api.with_certificates(&settings));
         let mut report = examine(&project, &amqp, management.as_ref()).await?;
         report.findings.extend(signing::of_keys(connection, amqp.user()));
         let http = &project.settings.http;

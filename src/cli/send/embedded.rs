@@ -3,18 +3,20 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Full};
-use hyper::header::{CONTENT_TYPE, HOST};
-use hyper::{Request, StatusCode};
-use hyper_util::rt::TokioIo;
-use tokio::net::TcpStream;
-use tokio_util::task::AbortOnDropHandle;
+use http::header::CONTENT_TYPE;
+use http::{HeaderMap, Method, StatusCode};
+use trunkline_http::client::{Answer, Client, Error, Request, Settings};
 use url::Url;
 use url::form_urlencoded::Serializer;
 
 use crate::message::Message;
 
 use super::Reply;
+
+/// The time limit for sending, in addition to the wait for a reply.
+const SEND_TIMEOUT: Duration = Duration::from_secs(60);
+/// The largest reply, in bytes. RabbitMQ allows no larger message.
+const LARGEST_REPLY: usize = 512 << 20;
 
 /// Posts a message to the listener at this address.
 pub(super) async fn send(
@@ -23,14 +25,23 @@ pub(super) async fn send(
     message: Message,
     wait: Option<Duration>,
 ) -> Result<Option<Reply>, String> {
-    let stream = TcpStream::connect(at).await.map_err(|error| {
-        format!("no bus listens on {at}: {error}; start it with `trunkline run --embedded`, or correct `ops.listen`")
+    let root = Url::parse(&format!("http://{at}")).map_err(|error| format!("`{at}` has no URL: {error}"))?;
+    let request = request(root.clone(), queue, message, wait).map_err(|error| error.to_string())?;
+    let client = Client::new(Settings { private: true, answer_bytes: LARGEST_REPLY, ..Settings::new(root) });
+    let timeout = wait.unwrap_or_default().saturating_add(SEND_TIMEOUT);
+    let answer = client.map_err(|error| error.to_string())?.send(request, timeout).await;
+    let Answer { status, body, .. } = answer.map_err(|error| match error {
+        Error::NotSent(reason) => {
+            format!(
+                "no bus listens on {at}: {reason}; start it with `trunkline run --embedded`, or correct `ops.listen`"
+            )
+        }
+        other => other.to_string(),
     })?;
-    let (status, body) = post(stream, at, queue, message, wait).await.map_err(|error| error.to_string())?;
     let text = || String::from_utf8_lossy(&body).trim_end().to_owned();
     match status {
         StatusCode::ACCEPTED => Ok(None),
-        StatusCode::OK => Ok(Some(Ok(body))),
+        StatusCode::OK => Ok(Some(Ok(body.into()))),
         StatusCode::UNPROCESSABLE_ENTITY => Ok(Some(Err(text()))),
         StatusCode::NOT_FOUND if body.is_empty() => {
             Err(format!("the bus at {at} does not use the embedded broker; omit `--embedded`"))
@@ -39,13 +50,7 @@ pub(super) async fn send(
     }
 }
 
-async fn post(
-    stream: TcpStream,
-    at: SocketAddr,
-    queue: &str,
-    message: Message,
-    wait: Option<Duration>,
-) -> Result<(StatusCode, Vec<u8>), Box<dyn std::error::Error + Send + Sync>> {
+fn request(mut url: Url, queue: &str, message: Message, wait: Option<Duration>) -> Result<Request, http::Error> {
     let mut query = Serializer::new(String::new());
     for (name, value) in &message.headers {
         query.append_pair("header", &format!("{name}={}", value.as_str().unwrap_or_default()));
@@ -56,17 +61,13 @@ async fn post(
     if let Some(wait) = wait {
         query.append_pair("wait", &format!("{}ms", wait.as_millis()));
     }
-    let mut url = Url::parse(&format!("http://{at}/send"))?;
     if let Ok(mut segments) = url.path_segments_mut() {
-        segments.extend(queue.split('/'));
+        segments.push("send").extend(queue.split('/'));
     }
-    let mut request = Request::post(format!("{}?{}", url.path(), query.finish())).header(HOST, at.to_string());
+    let mut headers = HeaderMap::new();
     if let Some(kind) = &message.properties.content_type {
-        request = request.header(CONTENT_TYPE, kind.as_str());
+        headers.insert(CONTENT_TYPE, kind.parse()?);
     }
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-    let _connection = AbortOnDropHandle::new(tokio::spawn(connection));
-    let response = sender.send_request(request.body(Full::new(message.body))?).await?;
-    let status = response.status();
-    Ok((status, response.into_body().collect().await?.to_bytes().to_vec()))
+    let path = format!("{}?{}", url.path(), query.finish());
+    Ok(Request { method: Method::POST, path, headers, body: message.body })
 }

@@ -32,7 +32,7 @@ pub struct Connection {
     pub tls: Tls,
     /// The URL of the broker's management API, such as `http://user:password@host:15672`. `trunkline doctor` needs it
     /// to check bindings, policies, permissions and alarms. At startup, the bus uses it to log bindings that no route
-    /// declares.
+    /// declares. An `https` URL uses the certificates of `tls`.
     pub management: Option<String>,
     /// The secrets that sign the bus's own headers on waiting messages and dead letters. The first one signs, and all
     /// are accepted. To rotate, put the new one first, and keep the old one while such messages exist. All instances
