@@ -13,6 +13,7 @@ mod files;
 mod fmt;
 mod gateway;
 mod graph;
+mod init;
 mod input;
 mod new;
 mod openapi;
@@ -75,6 +76,11 @@ pub struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Create a small project with contracts, a mapping, routes and tests. Nothing is overwritten.
+    Init {
+        /// The folder to create the project in, relative to `--dir`.
+        folder: Option<PathBuf>,
+    },
     /// Run the bus until SIGTERM or SIGINT. Messages in flight are finished first.
     Run {
         /// Use an in-process broker instead of the configured one. Its messages are lost when the process ends.
@@ -382,6 +388,9 @@ pub fn main() -> ExitCode {
         Command::Explain { route: Some(route), format } => explain::route(dir, route, *format),
         Command::Explain { route: None, format } => explain::bus(dir, *format),
         Command::Graph { format } => graph::run(dir, *format),
+        Command::Init { folder } => {
+            init::run(&folder.as_ref().map_or_else(|| dir.clone(), |folder| dir.join(folder))).unwrap_or_else(|end| end)
+        }
         Command::New(command) => new::run(dir, command).unwrap_or_else(|end| end),
         Command::Fmt { files, check } => fmt::run(dir, files, *check).unwrap_or_else(|end| end),
         Command::Asyncapi { title, interface } => asyncapi::run(dir, title, interface),

@@ -33,6 +33,7 @@ mod generate;
 mod handled;
 mod http_tools;
 mod idempotent;
+mod init;
 mod install;
 mod log_reader;
 mod mapped_routes;
