@@ -352,10 +352,7 @@ mod tests {
         assert!(text.contains("process_resident_memory_bytes"), "{text}");
         let command =
             Command::new("promtool").args(["check", "metrics"]).stdin(Stdio::piped()).stderr(Stdio::piped()).spawn();
-        let Ok(mut promtool) = command else {
-            eprintln!("skipped: promtool is not installed (Debian package `prometheus`)");
-            return;
-        };
+        let mut promtool = command.expect("promtool is installed (Debian package `prometheus`)");
         promtool.stdin.take().unwrap().write_all(text.as_bytes()).unwrap();
         let said = promtool.wait_with_output().unwrap();
         let complaints = format!("{}{}", String::from_utf8_lossy(&said.stdout), String::from_utf8_lossy(&said.stderr));

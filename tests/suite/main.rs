@@ -20,6 +20,7 @@ mod breaker;
 mod broker;
 mod conformance;
 mod conversion;
+mod corpus;
 mod daemon;
 mod deadlines;
 mod declaring;

@@ -15,6 +15,7 @@ use trunkline::diagnostic::{Diagnostic, SourceFile};
 use trunkline::message::{Limits, Members, Value};
 use trunkline::transform::{Transform, admits};
 
+use crate::corpus::{Corpus, test_each_corpus};
 use crate::generate::{Generator, Name, Schemas, Style};
 
 fn root() -> &'static Path {
@@ -365,19 +366,6 @@ fn root_file(name: &str) -> std::path::PathBuf {
     root().join(format!("schemas/erp/{name}.xsd"))
 }
 
-/// Returns the UBL schemas if they are installed.
-fn ubl() -> Option<(std::path::PathBuf, Registry)> {
-    let folder = root().join("../shared/fixtures/ubl-2.1");
-    if !folder.exists() {
-        eprintln!("skipped: {} does not exist", folder.display());
-        return None;
-    }
-    let directories = Directories { schemas: "xsd".to_owned(), ..Directories::default() };
-    let mut ubl = Sources::read(&folder, &directories, &mut Vec::new());
-    ubl.schemas.extend(sources().schemas);
-    Some((folder, Registry::new(ubl.schemas)))
-}
-
 const TO_UBL: &str = r##"from: shop/order-event
 to: maindoc/UBL-Order-2.1#Order
 map: |
@@ -437,8 +425,11 @@ const PLANTED_IN_UBL: &[(&str, &str, &str)] = &[
 ];
 
 #[test]
+#[ignore = "needs UBL 2.1: run `make corpora`"]
 fn planted_mistakes_over_ubl_are_found() {
-    let Some((_, registry)) = ubl() else { return };
+    let mut schemas = Corpus::ubl().schemas();
+    schemas.extend(sources().schemas);
+    let registry = Registry::new(schemas);
     let mut sources = Sources::default();
     for (name, text) in [("to", TO_UBL), ("from", FROM_UBL)] {
         let file = SourceFile::new(format!("transforms/{name}.yaml"), text);
@@ -449,16 +440,14 @@ fn planted_mistakes_over_ubl_are_found() {
     insta::assert_snapshot!(found(&sources, &registry, PLANTED_IN_UBL));
 }
 
-#[test]
-fn every_ubl_sample_is_counted_with() {
-    let Some((folder, registry)) = ubl() else { return };
-    let mut seen = 0;
-    for (kind, sample) in [("Order", "UBL-Order-2.1-Example.xml"), ("Invoice", "UBL-Invoice-2.1-Example.xml")] {
-        let contract = registry.resolve(&format!("maindoc/UBL-{kind}-2.1#{kind}")).expect("resolves");
-        let Ok(text) = std::fs::read(folder.join("xml").join(sample)) else { continue };
-        let document = contract.read(&text.into(), &Limits::default()).expect("is valid");
-        assert!(admits(&contract, &document), "{sample}");
-        seen += 1;
+test_each_corpus!(analysis_admits_every_sample);
+fn analysis_admits_every_sample(corpus: &Corpus) {
+    let registry = Registry::new(corpus.schemas());
+    for kind in ["Order", "Invoice"] {
+        let contract = registry.resolve(&corpus.contract(kind)).expect("resolves");
+        for (name, text) in corpus.samples(&format!("-{kind}-")) {
+            let document = contract.read(&text.into(), &Limits::default()).expect("is valid");
+            assert!(admits(&contract, &document), "{name}");
+        }
     }
-    assert!(seen > 0, "no samples below {}", folder.display());
 }

@@ -7,10 +7,6 @@ use std::process::Command;
 #[test]
 fn generated_requests_get_the_responses_that_the_document_describes() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    if !root.join(".test/schemathesis/bin/schemathesis").exists() {
-        println!("skipped: schemathesis is missing; run `scripts/schemathesis install`");
-        return;
-    }
     let mut script = Command::new(root.join("scripts/schemathesis"));
     script.env("TRUNKLINE_TEST_BINARY", env!("CARGO_BIN_EXE_trunkline"));
     script.args(["--max-examples", "10", "--seed", "1", "--phases", "examples,fuzzing", "--no-shrink"]);

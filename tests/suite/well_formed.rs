@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use fastrand::Rng;
 use trunkline::format::xml;
@@ -108,10 +108,7 @@ fn changed(seed: &str, rng: &mut Rng) -> Vec<u8> {
 
 #[test]
 fn xmllint_agrees_on_what_is_well_formed() {
-    if Command::new("xmllint").arg("--version").stderr(Stdio::null()).status().is_err() {
-        eprintln!("skipped: xmllint is not installed (Debian package `libxml2-utils`)");
-        return;
-    }
+    Command::new("xmllint").arg("--version").output().expect("xmllint is installed (Debian package `libxml2-utils`)");
     let mut rng = Rng::with_seed(11);
     let mut documents = mutations(&files("examples/messages", "xml"), 200);
     documents.extend(SEEDS.iter().flat_map(|seed| [seed; 600]).map(|seed| changed(seed, &mut rng)));

@@ -18,22 +18,20 @@ fn references<'v>(value: &'v Value, found: &mut Vec<&'v str>) {
     }
 }
 
-/// Returns the published schema if `scripts/asyncapi` has downloaded it.
-fn schema() -> Option<jsonschema::Validator> {
-    let Ok(schema) = std::fs::read_to_string(root().join(".test/asyncapi-3.0.0.json")) else {
-        println!("skipped: the published schema of AsyncAPI is missing; run scripts/asyncapi");
-        return None;
-    };
-    Some(jsonschema::validator_for(&serde_json::from_str(&schema).expect("JSON")).expect("a schema"))
+/// Returns the published schema, which `scripts/asyncapi` downloads once.
+fn schema() -> jsonschema::Validator {
+    assert!(std::process::Command::new(root().join("scripts/asyncapi")).status().expect("runs").success());
+    let schema = std::fs::read_to_string(root().join(".test/asyncapi-3.0.0.json")).expect("is downloaded");
+    jsonschema::validator_for(&serde_json::from_str(&schema).expect("JSON")).expect("a schema")
 }
 
 /// Returns the document of a project after checking it against the schema and resolving its references.
-fn valid(schema: Option<&jsonschema::Validator>, project: &str, more: &[&str]) -> Value {
+fn valid(schema: &jsonschema::Validator, project: &str, more: &[&str]) -> Value {
     let out = trunkline().args(["asyncapi", "--dir", project]).args(more).run();
     assert_eq!((out.code, out.stderr.as_str()), (0, ""), "{out:?}");
     assert!(!out.stdout.contains("guest"), "reveals the user name: {}", out.stdout);
     let document: Value = serde_json::from_str(&out.stdout).expect("JSON");
-    let errors = schema.into_iter().flat_map(|schema| schema.iter_errors(&document));
+    let errors = schema.iter_errors(&document);
     let wrong: Vec<String> = errors.map(|one| format!("{}: {one}", one.instance_path())).collect();
     assert!(wrong.is_empty(), "{project}: {wrong:#?}");
     let mut all = Vec::new();
@@ -52,14 +50,13 @@ fn valid(schema: Option<&jsonschema::Validator>, project: &str, more: &[&str]) -
 
 #[test]
 fn the_shipped_examples_are_valid_asyncapi() {
-    let schema = schema();
-    let schema = schema.as_ref();
+    let schema = &schema();
     valid(schema, "examples/canonical", &[]);
     let document = valid(schema, ".", &["--title", "The shop", "--interface", "1.4.0"]);
     // The schema must also reject an invalid document.
     let mut broken = document.clone();
     broken["operations"]["chat_order-status.takes"]["action"] = "listen".into();
-    assert!(schema.is_none_or(|schema| !schema.is_valid(&broken)));
+    assert!(!schema.is_valid(&broken));
 
     let operations = document["operations"].as_object().expect("operations");
     let routes = operations.keys().filter(|name| name.ends_with(".takes")).count();

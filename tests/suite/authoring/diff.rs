@@ -11,7 +11,8 @@ use trunkline::contract::{Contract, Files, Registry};
 use trunkline::diagnostic::SourceFile;
 use trunkline::message::Limits;
 
-use super::{references, root, schemas, shared};
+use super::{references, root, schemas};
+use crate::corpus::{Corpus, test_each_corpus};
 use crate::program::trunkline;
 
 fn compile(path: &str, text: &str, reference: &str) -> Option<Arc<Contract>> {
@@ -60,8 +61,11 @@ fn a_contract_is_compatible_with_itself() {
         let compared = nothing_breaks(&files, &references);
         assert!(compared > 20, "{folder}: {compared}");
     }
-    let Some(folder) = shared("ubl-2.1/xsd") else { return };
-    assert_eq!(nothing_breaks(&schemas(&folder), &["maindoc/UBL-Order-2.1#Order".to_owned()]), 1);
+}
+
+test_each_corpus!(library_is_compatible_with_itself);
+fn library_is_compatible_with_itself(corpus: &Corpus) {
+    assert_eq!(nothing_breaks(&corpus.schemas(), &[corpus.contract("Order")]), 1);
 }
 
 #[test]

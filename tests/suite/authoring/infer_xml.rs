@@ -9,7 +9,8 @@ use trunkline::diagnostic::SourceFile;
 use trunkline::format::xml;
 use trunkline::message::Limits;
 
-use super::{root, shared};
+use super::root;
+use crate::corpus::{Corpus, test_each_corpus};
 use crate::program::trunkline;
 
 const XSI: &str = "http://www.w3.org/2001/XMLSchema-instance";
@@ -161,29 +162,13 @@ fn deep_documents_have_flat_schemas() {
     schema(&[&format!("{}{}", "<a>".repeat(depth), "</a>".repeat(depth))]);
 }
 
-/// Real invoices, each with several namespaces.
-#[test]
-fn invoices_of_the_world_are_valid_under_their_proposal() {
-    let Some(folder) = shared("ubl") else { return };
-    let mut open = vec![folder];
-    let mut documents = Vec::new();
-    while let Some(next) = open.pop() {
-        for entry in std::fs::read_dir(next).expect("a folder") {
-            let path = entry.expect("an entry").path();
-            if path.is_dir() {
-                open.push(path);
-            } else if path.extension().is_some_and(|ending| ending == "xml") {
-                documents.extend(std::fs::read_to_string(&path).ok());
-            }
-        }
-    }
-    let is_invoice = |document: &String| document.contains("xsd:Invoice-2\"") && !document.contains("<!DOCTYPE");
-    let invoices: Vec<String> = documents.into_iter().filter(is_invoice).collect();
-    assert!(!invoices.is_empty(), "there are examples");
+test_each_corpus!(invoices_are_valid_under_their_proposal);
+fn invoices_are_valid_under_their_proposal(corpus: &Corpus) {
+    let invoices: Vec<String> = corpus.samples("-Invoice-").into_iter().map(|(_, text)| text).collect();
     let proposals = propose(&invoices);
     assert!(proposals.len() >= 3, "{}", proposals.len());
     for invoice in &invoices {
-        let namespace = "urn:oasis:names:specification:ubl:schema:xsd:Invoice-2";
+        let namespace = invoice.split("xmlns=\"").nth(1).and_then(|rest| rest.split('"').next()).expect("a namespace");
         assert_eq!(refused(&proposals, namespace, invoice), None);
     }
 }

@@ -62,12 +62,3 @@ fn write(folder: &Path, name: &str, text: &str) -> PathBuf {
     std::fs::write(&path, text).expect("written");
     path
 }
-
-/// Returns a folder of documents outside the project, if it exists.
-fn shared(below: &str) -> Option<PathBuf> {
-    let folder = root().join("../shared/fixtures").join(below);
-    if !folder.exists() {
-        eprintln!("skipped: {} does not exist", folder.display());
-    }
-    folder.exists().then_some(folder)
-}

@@ -5,7 +5,8 @@ use trunkline::contract::{Files, Registry};
 use trunkline::diagnostic::SourceFile;
 use trunkline::message::Limits;
 
-use super::{references, root, schemas, shared};
+use super::{references, root, schemas};
+use crate::corpus::{Corpus, test_each_corpus};
 use crate::program::trunkline;
 
 /// Number of samples per contract.
@@ -53,13 +54,12 @@ fn every_schema_of_the_conversion_cases_has_one() {
     assert_eq!(none, Vec::<String>::new());
 }
 
-#[test]
-fn documents_of_ubl_have_one() {
-    let Some(folder) = shared("ubl-2.1/xsd") else { return };
-    let registry = Registry::new(schemas(&folder));
+test_each_corpus!(business_documents_have_a_sample);
+fn business_documents_have_a_sample(corpus: &Corpus) {
+    let registry = Registry::new(corpus.schemas());
     let limits = Limits::default();
     for kind in ["Order", "Invoice"] {
-        let reference = format!("maindoc/UBL-{kind}-2.1#{kind}");
+        let reference = corpus.contract(kind);
         let contract = registry.resolve(&reference).expect("a contract");
         let body = contract.sample(0, &limits).unwrap_or_else(|error| panic!("{reference}: {error:?}"));
         let elements = body.iter().filter(|byte| **byte == b'<').count();

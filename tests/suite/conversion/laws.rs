@@ -188,10 +188,7 @@ fn what_means_nothing_changes_nothing() {
 /// Law 3: generated and converted documents are valid for another validator too.
 #[test]
 fn what_comes_back_is_valid_for_xmllint() {
-    if Command::new("xmllint").arg("--version").stderr(Stdio::null()).status().is_err() {
-        eprintln!("skipped: xmllint is not installed (Debian package `libxml2-utils`)");
-        return;
-    }
+    Command::new("xmllint").arg("--version").output().expect("xmllint is installed (Debian package `libxml2-utils`)");
     let limits = Limits::default();
     for_each(40, |contract, subject, cases| {
         let folder = tempfile::tempdir().expect("a folder");

@@ -1,43 +1,24 @@
-//! Converts every official UBL 2.1 sample in both directions and validates both results, if the samples are installed.
-
-use std::path::{Path, PathBuf};
+//! Converts every sample of UBL 2.1, and of a similar library, in both directions and validates both results.
 
 use bytes::Bytes;
 use trunkline::contract::{Registry, is_surely_valid};
 use trunkline::message::Limits;
 
-use super::laws::schema_files;
-use super::support::{canonical, files, read, root_of};
+use super::support::{canonical, read, root_of};
+use crate::corpus::{Corpus, test_each_corpus};
 
-fn samples() -> Option<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../shared/fixtures/ubl-2.1");
-    if folder.exists() {
-        return Some(folder);
-    }
-    eprintln!("skipped: {} does not exist", folder.display());
-    None
-}
-
-#[test]
-fn every_sample_comes_back_as_it_was() {
-    let Some(folder) = samples() else { return };
+test_each_corpus!(every_sample_comes_back_as_it_was);
+fn every_sample_comes_back_as_it_was(corpus: &Corpus) {
     let limits = Limits::default();
-    let samples: Vec<_> = files(&folder.join("xml"), ".xml")
-        .into_iter()
-        .map(|path| {
-            let text = std::fs::read_to_string(&path).unwrap();
-            (root_of(&read(&text)), path, text)
-        })
-        .collect();
-    assert!(!samples.is_empty());
+    let samples: Vec<_> =
+        corpus.samples(".xml").into_iter().map(|(name, text)| (root_of(&read(&text)), name, text)).collect();
     // Groups the samples by document type, so that each schema is loaded only once.
     for same in samples.chunk_by(|(one, ..), (other, ..)| one == other) {
         let root = &same[0].0;
-        let registry = Registry::new(schema_files(&folder.join("xsd")));
-        let reference = format!("maindoc/UBL-{root}-2.1#{root}");
+        let registry = Registry::new(corpus.schemas());
+        let reference = corpus.contract(root);
         let contract = registry.resolve(&reference).unwrap_or_else(|error| panic!("{reference}: {}", error.message));
-        for (_, path, text) in same {
-            let name = path.display();
+        for (_, name, text) in same {
             let body = Bytes::from(text.clone());
             let document = contract.read(&body, &limits).unwrap_or_else(|error| panic!("{name}: {error}"));
             let back = contract.write(&document, &limits).unwrap_or_else(|error| panic!("{name} back: {error}"));
@@ -52,20 +33,17 @@ fn every_sample_comes_back_as_it_was() {
     }
 }
 
-#[test]
-fn most_samples_need_no_engine() {
-    let Some(folder) = samples() else { return };
-    let registry = Registry::new(schema_files(&folder.join("xsd")));
+test_each_corpus!(most_samples_need_no_engine);
+fn most_samples_need_no_engine(corpus: &Corpus) {
+    let registry = Registry::new(corpus.schemas());
     let (mut vouched, mut all) = (0, 0);
-    for path in
-        files(&folder.join("xml"), ".xml").into_iter().filter(|path| path.display().to_string().contains("Invoice"))
-    {
-        let tree = read(&std::fs::read_to_string(&path).unwrap());
+    for (name, text) in corpus.samples("Invoice") {
+        let tree = read(&text);
         let root = root_of(&tree);
-        let contract = registry.resolve(&format!("maindoc/UBL-{root}-2.1#{root}")).expect("a schema");
+        let contract = registry.resolve(&corpus.contract(&root)).expect("a schema");
         let plan = contract.xml_plan().expect("has a root");
         let own = is_surely_valid(&plan, &tree);
-        println!("{own} {}", path.display());
+        println!("{own} {name}");
         vouched += u32::from(own);
         all += 1;
     }

@@ -136,10 +136,7 @@ fn xmllint(schema: &Path, files: &[PathBuf]) -> Vec<bool> {
 
 #[test]
 fn agrees_with_xmllint() {
-    if Command::new("xmllint").arg("--version").output().is_err() {
-        eprintln!("skipped: xmllint is not installed");
-        return;
-    }
+    Command::new("xmllint").arg("--version").output().expect("xmllint is installed (Debian package `libxml2-utils`)");
     let project = crate::repository();
     let mut files = Files::new();
     for entry in std::fs::read_dir(project.join("schemas/erp")).unwrap().map(Result::unwrap) {

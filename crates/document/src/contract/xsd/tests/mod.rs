@@ -383,12 +383,9 @@ fn resident() -> usize {
 }
 
 #[test]
+#[ignore = "needs UBL 2.1: run `make corpora`"]
 fn ubl_samples_are_valid() {
-    let folders = crate::repository().ancestors();
-    let Some(root) = folders.map(|folder| folder.join("shared/fixtures/ubl-2.1")).find(|root| root.exists()) else {
-        eprintln!("skipped: shared/fixtures/ubl-2.1 is not there");
-        return;
-    };
+    let root = std::path::PathBuf::from(std::env::var_os("TRUNKLINE_TEST_UBL").expect("TRUNKLINE_TEST_UBL is set"));
     let mut all = Files::new();
     for folder in ["maindoc", "common"] {
         for entry in std::fs::read_dir(root.join("xsd").join(folder)).unwrap().map(Result::unwrap) {
