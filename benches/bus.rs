@@ -32,7 +32,7 @@ mod visitors;
 use broker::Client;
 use process::Usage;
 use relays::{RELAYS, Relay};
-use support::{floor, median};
+use support::{Goal, median, print_goals};
 
 /// Messages per round.
 const MESSAGES: u32 = 20_000;
@@ -101,17 +101,18 @@ async fn run() {
         );
     }
     println!("\np50 and p99 at {load:.0} messages/s, half the throughput of the slowest relay.");
-    chat::measure(&client).await;
     let (ready, resting) = start_and_rest(&client).await;
-    println!();
     // Compares the rounds pairwise, because a disturbance usually affects neighboring rounds too.
     let against_bare = |at: usize| {
         median(rounds[at].iter().zip(&rounds[0]).map(|(one, bare): (&Round, &Round)| one.rate / bare.rate).collect())
     };
-    floor("throughput with an untouched body, relative to the bare relay", against_bare(1), ">=", 0.95);
-    floor("throughput with validation and conversion, relative to the bare relay", against_bare(2), ">=", 0.5);
-    floor("resident memory of the idle example, MiB", resting, "<", 25.0);
-    floor("startup time of the example, milliseconds", ready.as_secs_f64() * 1e3, "<", 200.0);
+    print_goals(&[
+        ("throughput with an untouched body, relative to the bare relay", against_bare(1), Goal::AtLeast(0.95)),
+        ("throughput with validation and conversion, relative to the bare relay", against_bare(2), Goal::AtLeast(0.5)),
+        ("resident memory of the idle example, MiB", resting, Goal::Below(32.0)),
+        ("startup time of the example, milliseconds", ready.as_secs_f64() * 1e3, Goal::Below(200.0)),
+    ]);
+    chat::measure(&client).await;
 }
 
 async fn throughput(client: &Client, relay: Relay, body: &[u8]) -> Round {

@@ -6,9 +6,10 @@
     reason = "a benchmark that cannot start has nothing to measure"
 )]
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use mimalloc::MiMalloc;
 use trunkline::contract::convert::to_xml;
 use trunkline::contract::is_surely_valid;
 use trunkline::format::{json, xml};
@@ -16,38 +17,31 @@ use trunkline::message::{Limits, Value};
 
 mod support;
 
-use support::{order, project};
+use support::{Goal, order, print_goals, project};
 
 /// The XSD validation stage. For most documents, the compiled plan validates instead of the XSD engine.
 const XSD: &str = "validate XML";
 /// Measuring time per stage.
 const EACH: Duration = Duration::from_secs(1);
-const BATCHES: usize = 25;
+/// Runs in a row. A batch is short, so that some batches are never interrupted.
+const BATCH: u32 = 20;
 
-/// Returns the CPU time of this thread, which other programs on the machine don't affect.
-fn used() -> Duration {
-    let text = std::fs::read_to_string("/proc/thread-self/schedstat").expect("Linux");
-    let nanoseconds = text.split(' ').next().and_then(|number| number.parse().ok());
-    Duration::from_nanos(nanoseconds.expect("a number"))
-}
+/// The allocator of the program.
+#[global_allocator]
+static ALLOCATOR: MiMalloc = MiMalloc;
 
-/// Returns the CPU seconds of one run in the fastest batch, because other load can only slow a batch down.
+/// Returns the seconds of one run in the fastest batch, because other load can only slow a batch down.
 fn measure(run: &mut dyn FnMut()) -> f64 {
-    let started = used();
-    let mut warm = 0_u32;
-    while used() - started < EACH / 4 {
-        run();
-        warm += 1;
-    }
-    let size = (warm * 4 / BATCHES as u32).max(1);
-    let batches = (0..BATCHES).map(|_| {
-        let started = used();
-        for _ in 0..size {
+    let end = Instant::now() + EACH;
+    let mut fastest = Duration::MAX;
+    while Instant::now() < end {
+        let started = Instant::now();
+        for _ in 0..BATCH {
             run();
         }
-        (used() - started).as_secs_f64() / f64::from(size)
-    });
-    batches.fold(f64::INFINITY, f64::min)
+        fastest = fastest.min(started.elapsed());
+    }
+    fastest.as_secs_f64() / f64::from(BATCH)
 }
 
 fn main() {
@@ -89,18 +83,20 @@ fn main() {
     let (_, reverse) = seconds("back", &mut || drop(sends.read(&back, &limits).expect("valid XML")));
     let (_, engine) = seconds("XSD engine", &mut || schema.check(&tree, root, None).expect("valid"));
     stages.retain(|(_, seconds)| *seconds > 0.0);
+    let all: f64 = stages.iter().map(|(_, seconds)| seconds).sum();
+    stages.push(("remainder: the total minus the single stages", chain - all));
 
     println!("One order, {} bytes of JSON to {} bytes of XML, on one core:\n", body.len(), back.len());
     println!("| stage | microseconds | share |\n| --- | ---: | ---: |");
     for (stage, seconds) in &stages {
         println!("| {stage} | {:.1} | {:.0} % |", seconds * 1e6, seconds / chain * 100.0);
     }
-    println!("| all stages | {:.1} | |", chain * 1e6);
-    println!("| XSD engine, for documents that the plan cannot validate | {:.1} | |", engine * 1e6);
-    println!("| reverse direction: read XML, validate, convert to JSON | {:.1} | |", reverse * 1e6);
-    let all: f64 = stages.iter().map(|(_, seconds)| seconds).sum();
+    println!("| all stages in a row | {:.1} | 100 % |", chain * 1e6);
+    println!("\nThe reverse direction (read XML, validate, convert to JSON) takes {:.1} microseconds.", reverse * 1e6);
+    println!("If a document needs the full XSD engine, its validation takes {:.1} microseconds.", engine * 1e6);
     let xsd: f64 = stages.iter().filter(|(stage, _)| *stage == XSD).map(|(_, seconds)| seconds).sum();
-    println!();
-    support::floor("all stages, messages per second", 1.0 / chain, ">=", 8_000.0);
-    support::floor("all stages except XSD validation, microseconds", (all - xsd) * 1e6, "<", 40.0);
+    print_goals(&[
+        ("all stages, messages per second", 1.0 / chain, Goal::AtLeast(8_000.0)),
+        ("single stages except XSD validation, microseconds", (all - xsd) * 1e6, Goal::Below(40.0)),
+    ]);
 }

@@ -10,7 +10,7 @@ use std::time::Instant;
 use super::broker::Client;
 use super::process::Running;
 use super::relays::trunkline;
-use super::support::{floor, median};
+use super::support::{Goal, median, print_goals};
 use super::visitors::Visitors;
 
 const QUEUE: &str = "bench.chat";
@@ -127,12 +127,18 @@ fn report(measured: &[Measured; 2], load: f64) {
         let [rate, cpu, broker, p50, p99] = [rates, cpu, broker_cpu, p50, p99].map(|values| median(values.clone()));
         println!("| {} | {rate:.0} | {cpu:.2} | {broker:.2} | {p50:.1} | {p99:.1} |", chain.title());
     }
-    println!("\np50 and p99 at {load:.0} requests/s, half the throughput of the slower chain.\n");
+    println!("\np50 and p99 at {load:.0} requests/s, half the throughput of the slower chain.");
     // Compares the rounds pairwise, because a disturbance usually affects neighboring rounds too.
     let [bare, bus] = measured;
     let ratio = |bus: &[f64], bare: &[f64]| median(bus.iter().zip(bare).map(|(bus, bare)| bus / bare).collect());
-    floor("throughput of `POST /api/chat`, relative to the bare chain", ratio(&bus.rates, &bare.rates), ">=", 0.6);
-    floor("p99 of `POST /api/chat`, relative to the bare chain", ratio(&bus.p99, &bare.p99), "<", 1.5);
+    print_goals(&[
+        (
+            "throughput of `POST /api/chat`, relative to the bare chain",
+            ratio(&bus.rates, &bare.rates),
+            Goal::AtLeast(0.6),
+        ),
+        ("p99 of `POST /api/chat`, relative to the bare chain", ratio(&bus.p99, &bare.p99), Goal::Below(1.5)),
+    ]);
 }
 
 /// Returns one of the example messages.

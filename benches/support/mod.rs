@@ -45,8 +45,22 @@ pub fn median(mut values: Vec<f64>) -> f64 {
     values[values.len() / 2]
 }
 
-/// Prints whether a measurement meets its limit.
-pub fn floor(what: &str, measured: f64, relation: &str, floor: f64) {
-    let holds = if relation == "<" { measured < floor } else { measured >= floor };
-    println!("{} {what}: {measured:.2} ({relation} {floor})", if holds { "PASS" } else { "FAIL" });
+/// The range that a measurement should be in.
+#[derive(Clone, Copy)]
+pub enum Goal {
+    AtLeast(f64),
+    Below(f64),
+}
+
+/// Prints a table that compares each measurement with its goal.
+pub fn print_goals(rows: &[(&str, f64, Goal)]) {
+    println!("\n| figure | measured | goal |\n| --- | ---: | --- |");
+    for &(figure, measured, goal) in rows {
+        let (goal, is_met) = match goal {
+            Goal::AtLeast(limit) => (format!("at least {limit}"), measured >= limit),
+            Goal::Below(limit) => (format!("below {limit}"), measured < limit),
+        };
+        let decimals = if measured < 10.0 { 2 } else { usize::from(measured < 100.0) };
+        println!("| {figure} | {measured:.decimals$} | {goal}{} |", if is_met { "" } else { " (missed)" });
+    }
 }

@@ -122,7 +122,8 @@ pub fn trunkline(client: &Client, folder: &Path) -> Running {
 }
 
 fn command(client: &Client, folder: &Path) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_trunkline"));
+    let other_build = std::env::var_os("TRUNKLINE_TEST_BINARY");
+    let mut command = Command::new(other_build.unwrap_or_else(|| env!("CARGO_BIN_EXE_trunkline").into()));
     command.args(["run", "--dir"]).arg(folder);
     command.env("TRUNKLINE__BROKER__URL", &client.url).env("TRUNKLINE__OPS__LISTEN", "127.0.0.1:0");
     command.env("TRUNKLINE__LOG__FORMAT", "json");
