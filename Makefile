@@ -1,27 +1,23 @@
 # All commands of the project. The scripts are in scripts/.
 
-.PHONY: bench chaos chaos-cluster chaos-requests chaos-webhooks deb demo hostile-clients install interop layout \
+.PHONY: bench chaos chaos-cluster chaos-requests chaos-webhooks corpora deb demo hostile-clients install interop \
   rabbitmq4 record-release schemathesis test
 
 # Build the program and install it with shell completions: for the current user, or below PREFIX.
 install:
 	@scripts/install
 
-# Build a Debian package. Needs cargo-deb.
+# Build a Debian package.
 deb:
 	@scripts/deb
 
-# Build the program, find or start a broker, and run the demo.
+# Build the program, and run the demo on the embedded broker. With options: make demo BROKER=rabbitmq ARGS=--stay
 demo:
-	@scripts/demo
+	@scripts/demo $(ARGS)
 
 # Compare the bus with a bare relay and the shovel, and measure the engine. Takes ten minutes; best on an idle machine.
 bench:
 	@scripts/bench
-
-# Record the functions that a running bus needs, so that the linker can group them. Needs valgrind.
-layout:
-	@scripts/layout
 
 # Download RabbitMQ 4 without installing it, to run the tests with it: see docs/reference/rabbitmq.md.
 rabbitmq4:
@@ -45,10 +41,10 @@ chaos-requests:
 	@cargo test --release --quiet --test chaos -- request-campaign $(ARGS)
 
 # Record the state that a release leaves behind, for the upgrade tests: make record-release RELEASE=v0.1.0
-# PROGRAM=target/release/trunkline
+# PROGRAM=target/dist/trunkline
 record-release:
-	@trap 'scripts/rabbitmq stop record' EXIT; eval "$$(scripts/rabbitmq start record | sed 's/^/export /')" && \
-	  TRUNKLINE_TEST_RELEASE="$(RELEASE)" TRUNKLINE_TEST_PROGRAM="$(abspath $(PROGRAM))" \
+	@trap 'scripts/rabbitmq stop record' EXIT; eval "$$(scripts/rabbitmq start record | scripts/exports)" && \
+	  TRUNKLINE_TEST_RELEASE="$(RELEASE)" TRUNKLINE_TEST_PROGRAM="$$(realpath "$(PROGRAM)")" \
 	  cargo test --workspace --quiet --test suite -- --ignored upgrade::recorder
 
 # Test the HTTP gateway with requests that schemathesis generates from its OpenAPI document: make schemathesis
@@ -58,13 +54,19 @@ schemathesis:
 
 # Test the HTTP gateway with 10,000 idle connections, bodies of a gigabyte and other hostile requests.
 hostile-clients:
-	@eval "$$(scripts/rabbitmq start main | sed 's/^/export /')" && TRUNKLINE_TEST_CONNECTIONS=10000 \
+	@eval "$$(scripts/rabbitmq start main | scripts/exports)" && TRUNKLINE_TEST_CONNECTIONS=10000 \
 	  cargo test --workspace --quiet --test suite -- gateway::hostile
 
 # Test client libraries with the bus and RabbitMQ: make interop ARGS="pika kombu"
 interop:
 	@scripts/interop $(ARGS)
 
-# Install and start the required tools, then check format, lints and docs, and run the tests.
+# Test with the schemas and samples of OASIS UBL 2.1, in a folder that has xsd/ and xml/: make corpora UBL=../UBL-2.1
+corpora:
+	@test -d "$(UBL)/xsd" || { echo "set UBL to the folder of UBL 2.1, which has xsd/ and xml/" >&2; exit 2; }
+	@TRUNKLINE_TEST_UBL="$$(realpath "$(UBL)")" cargo test --workspace --lib --test suite -- --ignored ubl_
+
+# Install and start the required tools, then check format, lints and docs, and run the tests. INTEROP=1 adds
+# the tests of `make interop`.
 test:
 	@scripts/test

@@ -1,13 +1,11 @@
 # A small image that contains only the binary. Mount the project at /project, or copy it there in a derived image.
 FROM rust:1.95-slim-bookworm AS build
-# The build of the allocator needs make.
-RUN apt-get update && apt-get install -y --no-install-recommends make && rm -rf /var/lib/apt/lists/*
 WORKDIR /build
 COPY . .
-RUN cargo build --release --locked
+RUN cargo build --profile dist --locked
 
 FROM gcr.io/distroless/cc-debian12:nonroot
-COPY --from=build /build/target/release/trunkline /usr/local/bin/trunkline
+COPY --from=build /build/target/dist/trunkline /usr/local/bin/trunkline
 WORKDIR /project
 USER nonroot
 EXPOSE 9640

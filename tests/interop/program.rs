@@ -24,13 +24,18 @@ pub struct Program {
 impl Program {
     /// Starts a command line in a folder.
     pub fn start(folder: &Path, line: &str, arguments: &[&str], environment: &[(&str, OsString)]) -> Self {
-        let mut words = line.split_whitespace();
-        let mut command = Command::new(words.next().expect("a command"));
-        command.args(words).args(arguments).envs(environment.iter().cloned()).current_dir(folder);
+        let words: Vec<&str> = line.split_whitespace().chain(arguments.iter().copied()).collect();
+        Self::spawn(folder, &words, environment)
+    }
+
+    /// Starts a program with its arguments in a folder. Each word may contain spaces.
+    pub fn spawn(folder: &Path, words: &[&str], environment: &[(&str, OsString)]) -> Self {
+        let mut command = Command::new(words[0]);
+        command.args(&words[1..]).envs(environment.iter().cloned()).current_dir(folder);
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         // Some programs start others, which end with them.
         command.process_group(0);
-        let line = format!("{line} {}", arguments.join(" "));
+        let line = words.join(" ");
         let mut child = command.spawn().unwrap_or_else(|error| panic!("{line}: {error}"));
         let printed = Arc::new(Mutex::new(String::new()));
         keep(child.stdout.take().expect("is piped"), &printed);

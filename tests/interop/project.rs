@@ -44,7 +44,7 @@ pub fn run(folder: &Path, broker: &str) -> Program {
         ("TRUNKLINE__OPS__LISTEN", OsString::from("127.0.0.1:0")),
         ("NO_COLOR", OsString::from("1")),
     ];
-    Program::start(folder, env!("CARGO_BIN_EXE_trunkline"), &["run"], &settings)
+    Program::spawn(folder, &[env!("CARGO_BIN_EXE_trunkline"), "run"], &settings)
 }
 
 pub fn write_route(folder: &Path, name: &str, text: &str) {

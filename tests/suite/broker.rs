@@ -14,7 +14,7 @@ use trunkline::message::{Field, Headers, Message, Properties, Text};
 pub fn variable(name: &str) -> String {
     std::env::var(name).unwrap_or_else(|_| {
         let script = if name.contains("REDIS") { "redis" } else { "rabbitmq" };
-        panic!("{name} is not set: run `make test`, or first `eval \"$(scripts/{script} start | sed 's/^/export /')\"`")
+        panic!("{name} is not set: run `make test`, or first `eval \"$(scripts/{script} start | scripts/exports)\"`")
     })
 }
 

@@ -65,8 +65,8 @@ fn completions_for_each_shell() {
 
 #[test]
 fn a_reader_that_goes_away_is_no_error() {
-    let shell = format!("{} completions bash | head -n 1; exit ${{PIPESTATUS[0]}}", env!("CARGO_BIN_EXE_trunkline"));
-    let out = Command::new("bash").args(["-c", &shell]).output().expect("bash runs");
+    let shell = r#""$0" completions bash | head -n 1; exit ${PIPESTATUS[0]}"#;
+    let out = Command::new("bash").args(["-c", shell, env!("CARGO_BIN_EXE_trunkline")]).output().expect("bash runs");
     assert_eq!((out.status.code(), out.stderr.as_slice()), (Some(0), &b""[..]));
 }
 

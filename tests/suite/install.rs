@@ -60,6 +60,6 @@ fn the_files_of_the_debian_package_exist() {
     let sources: Vec<&str> = assets.lines().filter_map(|line| line.split('"').nth(1)).collect();
     assert!(sources.len() >= 8, "{sources:?}");
     for source in sources.iter().filter(|source| !source.starts_with("target/")) {
-        assert!(root().join(source).is_file(), "there is no `{source}`");
+        assert!(root().join(source.trim_end_matches("**/*")).exists(), "there is no `{source}`");
     }
 }
