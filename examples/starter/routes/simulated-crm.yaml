@@ -3,6 +3,9 @@ from:
   amqp: { queue: crm.inquiries }
 accepts: crm#Inquiry
 steps:
-  - log: '"the CRM received an inquiry of customer " + .Inquiry.Customer'
-# A sender that asks for a reply gets its inquiry back.
-reply: {}
+  - choice:
+      - when: .Inquiry.Customer == "00000"
+        steps:
+          - fail: { reason: '"the CRM does not know this customer"' }
+      - otherwise:
+          - log: '"the CRM received an inquiry of customer " + .Inquiry.Customer'
