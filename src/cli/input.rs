@@ -28,6 +28,11 @@ pub(super) fn document(path: &Path, limits: &Limits) -> Result<Bytes, Exit> {
     }
 }
 
+/// Whether the name of a file shows that it is CSV.
+pub(super) fn is_csv(path: &Path) -> bool {
+    path.extension().is_some_and(|ending| ending.eq_ignore_ascii_case("csv") || ending.eq_ignore_ascii_case("tsv"))
+}
+
 /// Returns the name of a document for messages.
 pub(super) fn shown(path: &Path) -> String {
     if path == Path::new("-") { "<stdin>".to_owned() } else { path.display().to_string() }

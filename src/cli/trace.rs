@@ -4,12 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use bytes::Bytes;
-
 use crate::config::{Environment, Project};
 use crate::diagnostic::did_you_mean;
 use crate::endpoint::{BrokerAddress, Delivery, Tag};
-use crate::format::json;
+use crate::format::{csv, json};
 use crate::message::{Field, Limits, Message, Text, Value};
 use crate::route::Outcome;
 use crate::route::Plan;
@@ -56,7 +54,7 @@ fn traced(dir: &Path, asked: &Options<'_>) -> Result<Exit, Exit> {
         return Err(output::no_route(&project, asked.route));
     };
     let limits = plan.limits();
-    let mut message = message(input::document(asked.message, limits)?);
+    let mut message = message(asked.message, limits)?;
     for (name, value) in asked.headers {
         message.headers.insert(Text::from(name.as_str()), Field::text(value.as_str()));
     }
@@ -105,20 +103,23 @@ fn part(plan: &Plan, (name, does): &(String, String), limits: &Limits) -> Result
         ("nack", _) => Act::Fail(Fail::Nack),
         ("unroutable", _) => Act::Fail(Fail::Unroutable),
         ("connection", _) => Act::Fail(Fail::Connection),
-        (file, _) => Act::Reply(Box::new(message(input::document(Path::new(file), limits)?))),
+        (file, _) => Act::Reply(Box::new(message(Path::new(file), limits)?)),
     };
     Ok(Part { role, span: 0..0, before: Vec::new(), turns: vec![Turn { span: 0..0, expect: None, act }] })
 }
 
-/// Creates a message with this body. Its first character determines the content type.
-fn message(body: Bytes) -> Message {
-    let first = body.iter().copied().find(|byte| !byte.is_ascii_whitespace());
+/// Creates a message from a file. Its name or its first character determines the content type.
+fn message(path: &Path, limits: &Limits) -> Result<Message, Exit> {
+    let body = input::document(path, limits)?;
+    let text = body.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(&body);
+    let first = text.iter().copied().find(|byte| !byte.is_ascii_whitespace());
     let mut message = Message { body, ..Message::default() };
     message.properties.delivery_mode = Some(2);
     message.properties.content_type = match first {
-        Some(b'<' | 0xef) => Some(Text::from("application/xml")),
+        _ if input::is_csv(path) => Some(Text::from(csv::MEDIA_TYPE)),
+        Some(b'<') => Some(Text::from("application/xml")),
         Some(b'{' | b'[') => Some(Text::from("application/json")),
         _ => None,
     };
-    message
+    Ok(message)
 }

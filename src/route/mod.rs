@@ -26,6 +26,7 @@ pub(crate) use body::{names_format, read, weight};
 pub use compile::{Library, SubRoutes, check_set, compile};
 pub use engine::outcome::{Ended, Outcome};
 pub use engine::reply_address::ReplyAddresses;
+pub(crate) use plan::batcher::Batcher;
 pub use plan::order::Order;
 pub use plan::{Plan, Processed};
 pub use recovery::dead_letter::{Origin, dead_letter, without_headers};

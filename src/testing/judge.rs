@@ -13,6 +13,7 @@ use crate::route::notation::spell;
 use crate::route::state::conversation::state_of;
 
 use super::case::{Case, Expect};
+use super::csv;
 use super::diff::{self, Difference};
 use super::endpoints::{Endpoints, Role};
 use super::http;
@@ -261,6 +262,7 @@ impl Judge<'_> {
                 let result = read.map(|read| (diff::xml(tree, &read), Fix::Text(text())));
                 ("xml", result.map_err(|wrong| ("XML", wrong)))
             }
+            Form::Csv => ("csv", Ok((Vec::from_iter(csv::difference(expected, found)), Fix::Text(csv::text(found))))),
             Form::Text if expected.bytes == found.body => return,
             Form::Text => {
                 let expected = String::from_utf8_lossy(&expected.bytes).into_owned();

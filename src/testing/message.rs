@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{Diagnostic, SourceFile, codes, did_you_mean};
-use crate::format::{json as json_format, xml};
+use crate::format::{csv, json as json_format, xml};
 use crate::message::{Headers, Limits, Message, Properties, Text, Value};
 use crate::route::engine::variables;
 
@@ -42,6 +42,8 @@ pub enum Form {
     Xml(xml::Tree),
     /// Byte for byte.
     Text,
+    /// Line by line.
+    Csv,
 }
 
 /// A body.
@@ -129,13 +131,12 @@ impl Reader<'_> {
                 Err(wrong) => self.wrong.push(wrong),
             }
         }
-        if let Some(xml) = &written.xml {
-            bodies.extend(self.body(Bytes::from(xml.value.clone()), &xml.span, None, "xml", compared));
+        for (text, format) in [(&written.xml, "xml"), (&written.csv, "csv"), (&written.text, "text")] {
+            if let Some(text) = text {
+                bodies.extend(self.body(Bytes::from(text.value.clone()), &text.span, None, format, compared));
+            }
         }
-        if let Some(text) = &written.text {
-            bodies.extend(self.body(Bytes::from(text.value.clone()), &text.span, None, "text", compared));
-        }
-        for (path, format) in [(&written.json_file, "json"), (&written.xml_file, "xml")] {
+        for (path, format) in [(&written.json_file, "json"), (&written.xml_file, "xml"), (&written.csv_file, "csv")] {
             if let Some(path) = path
                 && let Some((name, bytes)) = self.document(path)
             {
@@ -144,7 +145,7 @@ impl Reader<'_> {
         }
         if let [_, second, ..] = bodies.as_slice() {
             let span = second.span.clone();
-            let hint = "keep one of `json`, `json_file`, `xml`, `xml_file` and `text`";
+            let hint = "keep one of `json`, `json_file`, `xml`, `xml_file`, `csv`, `csv_file` and `text`";
             self.error(codes::VALUE_INVALID, &span, "the message has two bodies".to_owned(), hint);
         }
         let headers = written.headers.as_ref().and_then(|headers| self.members(headers, "headers"));
@@ -202,6 +203,7 @@ impl Reader<'_> {
         let form = match format {
             "json" => json_format::read(&bytes, self.limits).map(Form::Json),
             "xml" => xml::read(&bytes, self.limits).map(Form::Xml),
+            "csv" => Ok(Form::Csv),
             _ => Ok(Form::Text),
         };
         let form = match form {
@@ -225,6 +227,10 @@ impl Reader<'_> {
             properties.content_type = Some(Text::from("application/json"));
         } else if written.xml.is_some() || written.xml_file.is_some() {
             properties.content_type = Some(Text::from("application/xml"));
+        } else if written.csv.is_some() {
+            properties.content_type = Some(Text::from(format!("{}; charset=utf-8", csv::MEDIA_TYPE)));
+        } else if written.csv_file.is_some() {
+            properties.content_type = Some(Text::from(csv::MEDIA_TYPE));
         }
         if let Some((Value::Object(members), span)) = &template.properties {
             for (name, value) in members.iter() {

@@ -13,6 +13,7 @@ pub mod recorder;
 pub mod participants;
 pub mod simulator;
 pub mod diff;
+mod csv;
 mod text_headers;
 pub mod judge;
 pub mod coverage;

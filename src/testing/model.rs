@@ -71,8 +71,8 @@ pub struct Arrives {
     pub roles: Option<Spanned<Vec<String>>>,
 }
 
-/// A message. Its body is one of `json`, `json_file`, `xml`, `xml_file` and `text`, or empty. Paths are relative to the
-/// test file.
+/// A message. Its body is one of `json`, `json_file`, `xml`, `xml_file`, `csv`, `csv_file` and `text`, or empty. Paths
+/// are relative to the test file.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Message {
@@ -88,6 +88,12 @@ pub struct Message {
     /// The path of an XML file.
     #[serde(default)]
     pub xml_file: Option<Spanned<String>>,
+    /// The body as CSV. An expectation ignores the charset, the byte order mark and the form of the line ends.
+    #[serde(default)]
+    pub csv: Option<Spanned<String>>,
+    /// The path of a CSV file. An expectation compares it byte for byte.
+    #[serde(default)]
+    pub csv_file: Option<Spanned<String>>,
     /// The body as text.
     #[serde(default)]
     pub text: Option<Spanned<String>>,

@@ -197,7 +197,7 @@ fn readable(path: &str, body: &[u8]) -> Vec<u8> {
     let mut text = match json::read(body, &Limits::default()) {
         Ok(value) => json::pretty(&value),
         Err(_) if path.ends_with(".xml") => emit::lines_of_xml(&text),
-        Err(_) => text.into_owned(),
+        Err(_) => return body.to_vec(),
     };
     if !text.ends_with('\n') {
         text.push('\n');

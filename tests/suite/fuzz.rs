@@ -8,6 +8,8 @@ use fastrand::Rng;
 mod bus;
 #[path = "../../fuzz/fuzz_targets/documents.rs"]
 mod documents;
+#[path = "../../fuzz/fuzz_targets/tables.rs"]
+mod tables;
 #[path = "../../fuzz/fuzz_targets/targets.rs"]
 mod targets;
 
@@ -97,6 +99,16 @@ fn json() {
     seeds.push(br#"{"a":[1.10,-0,1e-7,12345678901234567890],"\u00e9\ud83d\ude00":null,"b":{"c":true}}"#.to_vec());
     let (accepted, refused) = run(documents::json, &seeds, EACH);
     assert!(accepted > 100 && refused > 500, "{accepted} accepted, {refused} refused");
+}
+
+#[test]
+fn csv() {
+    let seeds = [
+        "a,n,d,b\r\n007,-1.50,2026-01-31,TRUE\r\n\r\n\"x,\"\"y\"\"\nz\",1e3,,0\r\né,,20260131,\r\n",
+        "\u{FEFF}sep=;\nTitle;;\n;;\nA; N;\rx; \"2\" ;\ry; 3-;\rz;1.23E+15;",
+    ];
+    let (accepted, refused) = run(tables::csv, &seeds.map(Vec::from), EACH * 2);
+    assert!(accepted > 100 && refused > 100, "{accepted} accepted, {refused} refused");
 }
 
 #[test]

@@ -21,6 +21,7 @@ mod broker;
 mod conformance;
 mod conversion;
 mod corpus;
+mod csv;
 mod daemon;
 mod deadlines;
 mod declaring;

@@ -14,6 +14,7 @@ use crate::config::{Environment, Project};
 use crate::contract::Format;
 use crate::endpoint::Adapter;
 use crate::endpoint::settings::parse_duration;
+use crate::format::csv;
 use crate::message::{Field, Message, Text};
 use crate::ops::send::{Error, error_of, send};
 use crate::route::Plan;
@@ -129,6 +130,9 @@ fn message(plan: &Plan, letter: &Letter) -> Result<Message, Exit> {
 fn content_type(plan: &Plan, file: &Path) -> Option<&'static str> {
     let mut formats = plan.taken().into_iter().map(|contract| contract.format());
     let first = formats.next().filter(|first| formats.all(|other| other == *first));
+    if first.is_none() && input::is_csv(file) {
+        return Some(csv::MEDIA_TYPE);
+    }
     let by_ending = || match file.extension()?.to_str()? {
         "json" => Some(Format::Json),
         "xml" => Some(Format::Xml),

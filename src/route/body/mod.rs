@@ -5,19 +5,20 @@ mod document;
 pub(crate) mod form;
 mod labels;
 mod relabel;
+pub(crate) mod table;
 
 use std::borrow::Cow;
 
 use bytes::Bytes;
 
 use crate::contract::{Contract, Format};
-use crate::format::{InflateError, inflate, json};
+use crate::format::{Charset, InflateError, inflate, json};
 use crate::message::{Failure, Kind, Limits, Message, Stage, Value, Violation, Violations};
 
 use labels::{Encoding, check_format, is_compressed};
 
 pub(crate) use document::Document;
-pub(crate) use labels::{content_encoding, media_type, names_format};
+pub(crate) use labels::{charset_of, content_encoding, media_type, names_format};
 pub(crate) use relabel::{relabel, remove_descriptions};
 
 /// The factor by which a compressed body may expand. It is limited because only the compressed size counts in flight.
@@ -44,9 +45,8 @@ pub(crate) fn read(
     check_size(&message.body, limits, stage)?;
     let unreadable = |reason| Failure { stage, ..Failure::permanent(Kind::ContentType, reason) };
     check_format(message, contract).map_err(unreadable)?;
-    let encoding = Encoding::of(message).map_err(unreadable)?;
-    let bytes = if encoding.is_compressed { expand(&message.body, limits, stage)? } else { (&*message.body).into() };
-    let text = contract.map_or(Format::Json, Contract::format).decode(&bytes, encoding.charset, limits);
+    let (bytes, charset) = plain(message, limits, stage)?;
+    let text = contract.map_or(Format::Json, Contract::format).decode(&bytes, charset, limits);
     let invalid = |violation: Violation| match contract {
         Some(contract) => Violations::from(violation).of_contract(contract.reference()),
         None => violation.into(),
@@ -60,17 +60,23 @@ pub(crate) fn read(
 
 /// Returns the text of an XML body, without its byte order mark.
 pub(crate) fn xml_text(message: &Message, limits: &Limits) -> Result<String, Failure> {
-    let unreadable = |reason| Failure::permanent(Kind::ContentType, reason);
-    let encoding = Encoding::of(message).map_err(unreadable)?;
     let stage = Stage::Process;
-    let bytes = if encoding.is_compressed { expand(&message.body, limits, stage)? } else { (&*message.body).into() };
-    let text = Format::Xml.decode(&bytes, encoding.charset, limits);
+    let (bytes, charset) = plain(message, limits, stage)?;
+    let text = Format::Xml.decode(&bytes, charset, limits);
     text.map(Cow::into_owned).map_err(|violation| failure(violation.into(), stage))
 }
 
 /// Returns the name that HTTP has for the compression of a body. AMQP clients have several others.
 pub(crate) fn http_coding(message: &Message) -> Option<&'static str> {
     is_compressed(message).then(|| if message.body.starts_with(b"\x1f\x8b") { "gzip" } else { "deflate" })
+}
+
+/// Returns a body without its compression, and the charset that its labels name.
+fn plain<'m>(message: &'m Message, limits: &Limits, stage: Stage) -> Result<(Cow<'m, [u8]>, Option<Charset>), Failure> {
+    let unreadable = |reason| Failure { stage, ..Failure::permanent(Kind::ContentType, reason) };
+    let encoding = Encoding::of(message).map_err(unreadable)?;
+    let bytes = if encoding.is_compressed { expand(&message.body, limits, stage)? } else { (&*message.body).into() };
+    Ok((bytes, encoding.charset))
 }
 
 fn expand(body: &Bytes, limits: &Limits, stage: Stage) -> Result<Cow<'static, [u8]>, Failure> {
@@ -100,18 +106,22 @@ pub(crate) fn refused(kind: Kind, reason: String) -> Failure {
     Failure { stage: Stage::Receive, ..Failure::permanent(kind, reason) }
 }
 
-/// Converts violations into a failure. Its type depends on the first broken rule.
-pub(crate) fn failure(violations: Violations, stage: Stage) -> Failure {
+/// Returns the type of failure for the first broken rule.
+fn kind_of(violations: &Violations) -> Kind {
     let rule = violations.iter().next().map(|first| first.rule.as_str()).unwrap_or_default();
-    let kind = match rule.split('-').next().unwrap_or_default() {
+    match rule.split('-').next().unwrap_or_default() {
         "limit" => Kind::Limit,
-        "json" | "xml" => Kind::Syntax,
+        "json" | "xml" | "csv" => Kind::Syntax,
         "convert" => Kind::Conversion,
         "internal" => Kind::Internal,
         _ => Kind::Contract,
-    };
+    }
+}
+
+/// Converts violations into a failure.
+pub(crate) fn failure(violations: Violations, stage: Stage) -> Failure {
     let contract = violations.iter().next().and_then(|first| first.contract.clone());
-    let failure = Failure::of_violations(stage, kind, violations);
+    let failure = Failure::of_violations(stage, kind_of(&violations), violations);
     match contract {
         Some(contract) => Failure { reason: format!("not valid under {contract}: {}", failure.reason), ..failure },
         None => failure,

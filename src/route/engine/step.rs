@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use crate::contract::Contract;
 use crate::endpoint::BoxFuture;
+use crate::format::csv;
 use crate::message::Failure;
 
 use super::outcome::Outcome;
@@ -55,6 +56,11 @@ pub trait Step: fmt::Debug + Send + Sync {
     /// Returns the contracts that the step can read, if it names them itself.
     fn reads(&self) -> Vec<&Arc<Contract>> {
         Vec::new()
+    }
+
+    /// Returns the reader of the step if it processes each row of CSV separately, so that a file can arrive in batches.
+    fn row_reader(&self) -> Option<&Arc<csv::Reader>> {
+        None
     }
 
     /// Returns the outcomes with which the step can end a message, besides failures.

@@ -9,6 +9,7 @@ mod cache;
 mod call;
 mod choice;
 mod claim_check;
+mod csv_settings;
 mod delay;
 mod fail;
 mod filter;
@@ -17,6 +18,7 @@ mod log;
 mod message_history;
 mod multicast;
 mod normalize;
+mod read_csv;
 mod recipient_list;
 mod repeat;
 mod resequence;
@@ -33,6 +35,7 @@ mod to;
 mod transform;
 mod validate;
 mod wire_tap;
+mod write_csv;
 
 use std::fmt;
 
@@ -108,6 +111,8 @@ patterns! {
     "throttle" => Throttle(throttle::Throttle);
     "message_history" => MessageHistory(message_history::MessageHistory);
     "log" => Log(log::Log);
+    "read_csv" => ReadCsv(read_csv::ReadCsv);
+    "write_csv" => WriteCsv(write_csv::WriteCsv);
 }
 
 /// The settings of a pattern.

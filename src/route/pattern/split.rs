@@ -26,7 +26,7 @@ use crate::transform::{Documents, Wanted};
 use super::Pattern;
 
 const DEFAULT_AT_MOST: u32 = 1000;
-const MOST_PARALLEL: u32 = 100;
+pub(super) const MOST_PARALLEL: u32 = 100;
 
 /// Splits the message into parts, one for each item of an array, and runs `steps` for each part. Then the route
 /// continues with the original message.
@@ -161,11 +161,7 @@ impl Compiled {
         run.in_parts(self.how, count, |position, fork| {
             let part = parts.get(position as usize - 1).cloned().unwrap_or_default();
             fork.set(part, self.contract.as_ref())?;
-            let bytes = fork.message().body.len();
-            if made.fetch_add(bytes, Ordering::Relaxed).saturating_add(bytes) > fork.limits().output_bytes {
-                let reason = format!("the parts together have more than {} bytes", fork.limits().output_bytes);
-                return Err(Failure::permanent(Kind::Limit, reason));
-            }
+            count_bytes(fork, &made)?;
             belongs(fork, position, count);
             Ok(&self.steps)
         })
@@ -174,8 +170,17 @@ impl Compiled {
     }
 }
 
+/// Adds the body of a part to the bytes that the parts have together, and checks their limit.
+pub(super) fn count_bytes(part: &Run<'_>, made: &AtomicUsize) -> Result<(), Failure> {
+    let (bytes, most) = (part.message().body.len(), part.limits().output_bytes);
+    if made.fetch_add(bytes, Ordering::Relaxed).saturating_add(bytes) > most {
+        return Err(Failure::permanent(Kind::Limit, format!("the parts together have more than {most} bytes")));
+    }
+    Ok(())
+}
+
 /// Writes the id and the position of a part to its properties and headers.
-fn belongs(part: &mut Run<'_>, position: u32, count: u32) {
+pub(super) fn belongs(part: &mut Run<'_>, position: u32, count: u32) {
     let whole = part.message().properties.message_id.clone().unwrap_or_default();
     let id = format!("{whole}.{position}");
     let fits = !whole.is_empty() && id.len() <= SHORT_STRING;

@@ -1,6 +1,7 @@
 //! A compiled route: immutable, with all names resolved, and ready to run.
 
 mod admission;
+pub(crate) mod batcher;
 pub mod breaker;
 pub mod door;
 pub(crate) mod durability;

@@ -73,6 +73,7 @@ impl Plan {
         let entry = Entry::of(delivery, self.name(), self.queue());
         let mut run = Run::begin(&self.profile, delivery, progress, ports)?;
         run.observe(observer);
+        run.check_remaining(&self.steps)?;
         if entry.is_none() {
             if self.reads_body && claim_check::claimed(&run.message().headers).is_some() {
                 Box::pin(run.fetch()).await?;

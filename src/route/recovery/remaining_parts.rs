@@ -45,6 +45,10 @@ impl RemainingParts {
 
     /// Returns the value of the header; `None` if it would be too long.
     pub fn write(&self, route: &str) -> Option<Text> {
+        self.write_with(route, write).or_else(|| self.write_with(route, write_bits))
+    }
+
+    fn write_with(&self, route: &str, write: fn(&Positions) -> String) -> Option<Text> {
         let parts = self.parts.iter().map(|(step, positions)| (step.to_string(), write(positions))).collect();
         let written = Written { route: route.to_owned(), at: self.at.as_ref().map(Text::to_string), parts };
         serde_json::to_string(&written).ok().filter(|text| text.len() <= LONGEST).map(Text::from)
@@ -76,7 +80,23 @@ fn write(positions: &Positions) -> String {
     text
 }
 
+/// Formats many scattered positions: `x`, and then one bit for each position from 0, in hexadecimal digits.
+fn write_bits(positions: &Positions) -> String {
+    let byte = |at: u32| positions.range(at * 8..=at * 8 + 7).fold(0_u8, |byte, position| byte | 1 << (position % 8));
+    let bytes: Vec<u8> = (0..=positions.last().map_or(0, |last| last / 8)).map(byte).collect();
+    format!("x{}", hex::encode(bytes))
+}
+
+fn read_bits(digits: &str) -> Option<Positions> {
+    let bytes = hex::decode(digits).ok()?;
+    let is_set = |position: &u32| bytes.get(*position as usize / 8).is_some_and(|byte| byte >> (position % 8) & 1 == 1);
+    Some((1..=MOST_PARTS).filter(is_set).collect())
+}
+
 fn read(text: &str) -> Option<Positions> {
+    if let Some(digits) = text.strip_prefix('x') {
+        return read_bits(digits);
+    }
     let mut positions = Positions::new();
     for range in text.split(',') {
         let (first, last) = range.split_once('-').unwrap_or((range, range));
@@ -128,7 +148,7 @@ mod tests {
 
     #[test]
     fn what_does_not_fit_is_not_written() {
-        let parts = [(Text::from("lines"), (1..=MOST_PARTS).step_by(2).collect())].into();
+        let parts = ["a", "b", "c", "d"].map(|step| (Text::from(step), (1..=MOST_PARTS).step_by(2).collect())).into();
         assert_eq!(RemainingParts { at: None, parts }.write("a"), None);
     }
 }

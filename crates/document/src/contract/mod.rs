@@ -3,6 +3,7 @@
 #[expect(clippy::module_inception, reason = "the module is named after its main type")]
 mod contract;
 mod closure;
+mod columns;
 pub mod infer;
 mod json;
 pub mod convert;

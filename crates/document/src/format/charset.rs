@@ -62,7 +62,7 @@ impl Charset {
     }
 
     /// Splits a body after its byte order mark, and returns the charset of the mark.
-    pub(super) fn of_mark(body: &[u8]) -> Option<(Self, &[u8])> {
+    pub fn of_mark(body: &[u8]) -> Option<(Self, &[u8])> {
         let marks: [(&[u8], Self); 3] =
             [(b"\xEF\xBB\xBF", Self::Utf8), (b"\xFE\xFF", Self::Utf16Be), (b"\xFF\xFE", Self::Utf16Le)];
         marks.into_iter().find_map(|(mark, charset)| Some((charset, body.strip_prefix(mark)?)))

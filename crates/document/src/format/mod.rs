@@ -1,9 +1,10 @@
-//! Strict readers and writers for JSON and XML.
+//! Strict readers and writers for JSON, XML and CSV.
 
 mod charset;
 mod inflate;
 mod position;
 pub(crate) mod scan;
+pub mod csv;
 pub mod generic;
 pub mod json;
 pub mod soap;

@@ -27,8 +27,8 @@ enum What {
     Of(Arc<Contract>),
     /// Members, each with a flag that is true if the member is always present.
     Object(Vec<(Text, Arc<Documents>, bool)>),
-    /// An array with at least one of these documents.
-    Array(Arc<Documents>),
+    /// An array of these documents, with a flag that is true if it has at least one.
+    Array(Arc<Documents>, bool),
     /// An item of such an array.
     Item(Arc<Documents>),
     /// The outputs of an expression for these documents.
@@ -71,7 +71,12 @@ impl Documents {
 
     /// Returns arrays with at least one such document.
     pub fn array(items: &Arc<Self>) -> Arc<Self> {
-        Self::new(What::Array(Arc::clone(items)), &[items])
+        Self::new(What::Array(Arc::clone(items), true), &[items])
+    }
+
+    /// Returns arrays with any number of such documents.
+    pub fn list(items: &Arc<Self>) -> Arc<Self> {
+        Self::new(What::Array(Arc::clone(items), false), &[items])
     }
 
     /// Returns the items of arrays.
@@ -155,7 +160,7 @@ impl Documents {
     /// Returns whether the documents are JSON made by expressions, without a contract.
     pub(super) fn are_plain(&self) -> bool {
         match &self.what {
-            What::Object(_) | What::Array(_) | What::Item(_) | What::Made(..) => true,
+            What::Object(_) | What::Array(..) | What::Item(_) | What::Made(..) => true,
             What::OneOf(all) => all.iter().all(|one| one.are_plain()),
             What::Round(first, stays) => stays.get() == Some(&true) && first.are_plain(),
             What::Where(documents, ..) => documents.are_plain(),
@@ -188,7 +193,7 @@ impl Documents {
                 let members = members.iter().map(|(name, part, certain)| (name.clone(), part.shape(), *certain));
                 Shape::object_of(members)
             }
-            What::Array(items) => Shape::array_of(items.shape(), true),
+            What::Array(items, is_filled) => Shape::array_of(items.shape(), *is_filled),
             What::Item(array) => array.shape().items(),
             What::Made(expression, input) => expression.gives(input.shape(), true).made(),
             What::OneOf(all) => all.iter().map(|one| one.shape().clone()).reduce(Shape::join).unwrap_or_default(),

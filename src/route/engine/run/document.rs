@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
+
 use crate::contract::Contract;
-use crate::message::{Author, Failure, Message, Stage, Value};
+use crate::message::{Author, Failure, Message, Stage, Text, Value};
 use crate::redaction;
 use crate::route::body::{self, Document};
 use crate::route::engine::http;
@@ -72,9 +74,14 @@ impl Run<'_> {
 
     /// Sets the sender as the author of an invalid document, if the body is still the original one.
     pub(crate) fn name_author(&self, failure: Failure) -> Failure {
+        Failure { author: self.author(), ..failure }
+    }
+
+    /// Returns the author of the current body.
+    pub(crate) fn author(&self) -> Author {
         let (body, sent) = (&self.readable().body, &self.delivery.message.body);
         let is_as_sent = (body.as_ptr(), body.len()) == (sent.as_ptr(), sent.len());
-        Failure { author: if is_as_sent { Author::Sender } else { Author::Route }, ..failure }
+        if is_as_sent { Author::Sender } else { Author::Route }
     }
 
     /// Reads the document of a reply, by its contract or as JSON.
@@ -114,21 +121,31 @@ impl Run<'_> {
         self.inspect(&answer, |answer| body::check_size(&answer.body, self.limits(), Stage::Process))?;
         let is_read = contract.is_some() || http::has_no_content(&answer);
         self.document = is_read.then(|| self.read_reply(&answer, contract.as_ref())).transpose()?;
-        self.drop_claim();
-        let content_type = answer.properties.content_type.clone();
-        if body::remove_descriptions(&mut self.message.headers, content_type.as_deref()) {
-            self.variables[HEADERS] = None;
-        }
-        self.message.properties.content_type = content_type;
-        self.message.properties.content_encoding = body::content_encoding(&answer);
-        self.message.body = answer.body;
-        self.variables[PROPERTIES] = None;
+        let encoding = body::content_encoding(&answer);
+        self.put_body(answer.body, answer.properties.content_type.clone(), encoding);
         self.set_reply_headers(redaction::unmarked(answer.headers));
         Ok(())
     }
 
+    /// Replaces the body with the same document in a format that has no contracts.
+    pub(crate) fn set_body(&mut self, bytes: Bytes, content_type: Text) {
+        self.document = self.document.take().map(|document| Document::new(document.value().clone(), None));
+        self.put_body(bytes, Some(content_type), None);
+    }
+
+    fn put_body(&mut self, bytes: Bytes, content_type: Option<Text>, encoding: Option<Text>) {
+        self.drop_claim();
+        if body::remove_descriptions(&mut self.message.headers, content_type.as_deref()) {
+            self.variables[HEADERS] = None;
+        }
+        self.message.properties.content_type = content_type;
+        self.message.properties.content_encoding = encoding;
+        self.message.body = bytes;
+        self.variables[PROPERTIES] = None;
+    }
+
     /// Returns the message with its body.
-    pub(super) fn readable(&self) -> &Message {
+    pub(crate) fn readable(&self) -> &Message {
         self.whole.as_deref().unwrap_or(&self.message)
     }
 }

@@ -125,6 +125,25 @@ impl<'a> Run<'a> {
     where
         B: Fn(u32, &mut Run<'a>) -> Result<&'s Sequence, Failure> + Send + Sync,
     {
+        let name = |position| match how.goes_on {
+            true => how.noun.to_owned(),
+            false => format!("{} {position} of {count}", how.noun),
+        };
+        self.in_named_parts(how, count, name, begin).await
+    }
+
+    /// Does the same with a function that names a failed part by its position.
+    pub(crate) async fn in_named_parts<'s, N, B>(
+        &mut self,
+        how: How,
+        count: u32,
+        name: N,
+        begin: B,
+    ) -> Result<(), Failure>
+    where
+        N: Fn(u32) -> String + Send + Sync,
+        B: Fn(u32, &mut Run<'a>) -> Result<&'s Sequence, Failure> + Send + Sync,
+    {
         let step = self.step.clone().unwrap_or_default();
         let apart = how.on_failure == OnFailure::Apart;
         let left = if apart { self.left_of(&step, count) } else { None };
@@ -150,13 +169,10 @@ impl<'a> Run<'a> {
             let mut ended = begun.buffered(how.parallel.max(1));
             while let Some((position, ended)) = ended.next().await {
                 match ended {
-                    Ok(fork) => done.push((position, fork)),
+                    Ok(fork) => done.push((position, fork.later, fork.sends)),
                     Err(failure) if failure.kind == Kind::Connection => return Err(failure),
                     Err(mut failure) => {
-                        failure.reason = match how.goes_on {
-                            true => format!("{}: {}", how.noun, failure.reason),
-                            false => format!("{} {position} of {count}: {}", how.noun, failure.reason),
-                        };
+                        failure.reason = format!("{}: {}", name(position), failure.reason);
                         if !apart {
                             return Err(failure);
                         }
@@ -165,10 +181,10 @@ impl<'a> Run<'a> {
                 }
             }
         }
-        for (position, fork) in done {
-            self.later.extend(fork.later);
+        for (position, later, sends) in done {
+            self.later.extend(later);
             let origin = apart.then(|| (step.clone(), position));
-            self.sends.extend(fork.sends.into_iter().map(|sending| super::Sending { part: origin.clone(), ..sending }));
+            self.sends.extend(sends.into_iter().map(|sending| super::Sending { part: origin.clone(), ..sending }));
         }
         if failed.is_empty() {
             return Ok(());
@@ -182,6 +198,20 @@ impl<'a> Run<'a> {
         }
         parts.at = Some(step);
         failure.map_or(Ok(()), Err)
+    }
+
+    /// Refuses a message with remaining parts of a step that the route no longer has. They would count as done.
+    pub(crate) fn check_remaining(&self, steps: &Sequence) -> Result<(), Failure> {
+        let Some(resume) = self.parts.as_ref().and_then(|parts| parts.resume.as_ref()) else { return Ok(()) };
+        let all = steps.all();
+        let Some(step) = resume.parts.keys().find(|step| all.iter().all(|placed| placed.id != **step)) else {
+            return Ok(());
+        };
+        let reason = format!(
+            "the remaining parts belong to the step `{step}`, which the route no longer has; write `id: {step}` at \
+             the step that makes them, and replay the message"
+        );
+        Err(Failure::permanent(Kind::State, reason))
     }
 
     /// Returns the parts of a step that an earlier run has left; `None` if it must process all of them.
