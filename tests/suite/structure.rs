@@ -126,6 +126,13 @@ fn code(source: &Source) -> impl Iterator<Item = (usize, &str)> {
     lines.filter(|(_, line)| !line.trim_start().starts_with("//"))
 }
 
+/// Returns the code of a file or folder of any crate, without comments and tests.
+pub(crate) fn code_below(place: &str) -> String {
+    let sources = without_tests(sources());
+    let lines = sources.iter().filter(|source| source.place().starts_with(place)).flat_map(code);
+    lines.flat_map(|(_, line)| [line, "\n"]).collect()
+}
+
 /// Returns every name that follows a prefix such as `crate::`, with its line number.
 fn uses<'s>(source: &'s Source, prefix: &'s str) -> impl Iterator<Item = (usize, &'s str)> {
     code(source).flat_map(move |(number, line)| {

@@ -2,6 +2,7 @@
 
 pub(crate) mod differential;
 mod hostile;
+mod reference;
 mod refusals;
 
 use crate::message::{Members, Number};
