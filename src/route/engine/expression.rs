@@ -18,6 +18,7 @@ pub struct Expression {
     /// The source on one line, for people.
     source: String,
     uses: Uses,
+    pub(crate) caller: caller::Access,
     constant: Option<Value>,
     /// Whether the value is the key of stored data.
     pub(crate) is_key: bool,
@@ -38,7 +39,7 @@ impl Expression {
             <[Value; 1]>::try_from(outputs).ok().map(|[value]| value)
         };
         let source = written.value.split_whitespace().collect::<Vec<_>>().join(" ");
-        Ok(Self { program, source, uses, constant, is_key: false })
+        Ok(Self { caller: caller::Access::of(&program), program, source, uses, constant, is_key: false })
     }
 
     /// Returns the program.
@@ -98,8 +99,8 @@ impl Expression {
     }
 
     fn require_claims(&self, run: &mut Run<'_>) -> Result<(), Failure> {
-        let [.., known] = run.variables_of(&self.program, self.uses)?;
-        caller::require(&self.program, &known, |_| true)
+        let [.., known] = run.variables_of(&self.program, self.uses, &self.caller)?;
+        self.caller.require(&self.program, &known, |_| true)
     }
 
     /// Returns the value of the expression for another input than the document.
@@ -120,7 +121,7 @@ impl Expression {
     }
 
     fn compute(&self, run: &mut Run<'_>, input: &Value) -> Result<Value, Failure> {
-        let variables = run.variables_of(&self.program, self.uses)?;
+        let variables = run.variables_of(&self.program, self.uses, &self.caller)?;
         let outputs = self.program.run(input, &variables, run.limits())?;
         <[Value; 1]>::try_from(outputs).map(|[value]| value).map_err(|outputs| {
             self.program.failure(&format!("the expression must produce one value, but produced {}", outputs.len()))

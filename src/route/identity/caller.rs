@@ -3,7 +3,7 @@
 //! The name of the caller is a control header. Its claims, roles and address are in a header whose seal covers route, id,
 //! URL and body. So a copy of this header proves nothing for another request.
 
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 use regex::Regex;
 
@@ -49,28 +49,70 @@ pub(crate) fn named(headers: &Headers) -> Value {
     name(headers).map_or(Value::Null, |name| [name].into_iter().collect())
 }
 
-/// Returns `$caller` for a program. It has only the members that the program names, so that a program that copies the
-/// whole variable passes no claims on.
-///
-/// # Errors
-/// The program names a member that cannot be verified. With `null` in its place, a filter by user would be omitted.
-pub(crate) fn read(program: &Embedded, message: &Message, route: &str, signer: &Signer) -> Result<Value, Failure> {
-    let mut wanted = SEALED.into_iter().filter(|member| is_named(program, member)).peekable();
-    if wanted.peek().is_none() {
-        return Ok(named(&message.headers));
+/// The sealed caller of one message. The seal covers the whole body, so it is verified only at its first use.
+#[derive(Debug, Default)]
+pub(crate) struct Proof(OnceLock<Box<Result<Value, &'static str>>>);
+
+/// The members and claims of `$caller` that a program names.
+#[derive(Debug)]
+pub(crate) struct Access {
+    sealed_members: Vec<&'static str>,
+    required_claims: Vec<Text>,
+}
+
+impl Access {
+    pub(crate) fn of(program: &Embedded) -> Self {
+        let sealed_members: Vec<_> = SEALED.into_iter().filter(|member| is_named(program, member)).collect();
+        let claims = sealed_members.contains(&"claims").then(|| required_claims(program).map(Text::from).collect());
+        Self { sealed_members, required_claims: claims.unwrap_or_default() }
     }
-    let caller = verified(message, route, signer);
-    let member = |name: &'static str| {
-        let unknown = |reason: &str| program.failure(&format!("`$caller.{name}` cannot be verified: {reason}"));
-        match caller.as_ref().map_err(|reason| unknown(reason))?.get(name) {
-            Some(Value::Object(claims)) if claims.is_empty() => Err(unknown("the caller has sent no token")),
-            Some(Value::Null) | None => Err(unknown("it is not known")),
-            Some(value) => Ok((Text::borrowed(name), value.clone())),
+
+    /// Returns `$caller` for the program. It has only the members that the program names, so that a program that copies
+    /// the whole variable passes no claims on. `proof` must belong to `message`.
+    ///
+    /// # Errors
+    /// The program names a member that cannot be verified. With `null` in its place, a filter by user would be omitted.
+    pub(crate) fn read(
+        &self,
+        program: &Embedded,
+        message: &Message,
+        proof: &Proof,
+        route: &str,
+        signer: &Signer,
+    ) -> Result<Value, Failure> {
+        if self.sealed_members.is_empty() {
+            return Ok(named(&message.headers));
         }
-    };
-    let caller = name(&message.headers).map(Ok).into_iter().chain(wanted.map(member)).collect::<Result<_, _>>()?;
-    require(program, &caller, |claim| claim == "sub")?;
-    Ok(caller)
+        let caller = &**proof.0.get_or_init(|| Box::new(verified(message, route, signer)));
+        let member = |name: &'static str| {
+            let unknown = |reason: &str| program.failure(&format!("`$caller.{name}` cannot be verified: {reason}"));
+            match caller.as_ref().map_err(|reason| unknown(reason))?.get(name) {
+                Some(Value::Object(claims)) if claims.is_empty() => Err(unknown("the caller has sent no token")),
+                Some(Value::Null) | None => Err(unknown("it is not known")),
+                Some(value) => Ok((Text::borrowed(name), value.clone())),
+            }
+        };
+        let sealed = self.sealed_members.iter().copied().map(member);
+        let caller = name(&message.headers).map(Ok).into_iter().chain(sealed).collect::<Result<_, _>>()?;
+        self.require(program, &caller, |claim| claim == "sub")?;
+        Ok(caller)
+    }
+
+    /// Fails if `$caller` lacks a claim that the program requires. With `null` in its place, all such users would share
+    /// a key, or a filter by user would be omitted.
+    pub(crate) fn require(
+        &self,
+        program: &Embedded,
+        caller: &Value,
+        counts: impl Fn(&str) -> bool,
+    ) -> Result<(), Failure> {
+        let Some(claims) = caller.get("claims") else { return Ok(()) };
+        let mut required = self.required_claims.iter().map(Text::as_str);
+        match required.find(|name| counts(name) && matches!(claims.get(name), None | Some(Value::Null))) {
+            Some(name) => Err(program.failure(&format!("the token has no `{name}`; add `// null` if it is optional"))),
+            None => Ok(()),
+        }
+    }
 }
 
 fn name(headers: &Headers) -> Option<(Text, Value)> {
@@ -95,16 +137,6 @@ fn required_claims(program: &Embedded) -> impl Iterator<Item = &str> {
     let found = CLAIM.iter().flat_map(|pattern| pattern.captures_iter(program.source()));
     let required = found.filter(|found| found.name("alternative").is_none());
     required.filter_map(|found| Some(found.name("plain").or(found.name("quoted"))?.as_str()))
-}
-
-/// Fails if `$caller` lacks a claim that a program requires. With `null` in its place, all such users would share a key,
-/// or a filter by user would be omitted.
-pub(crate) fn require(program: &Embedded, caller: &Value, counts: impl Fn(&str) -> bool) -> Result<(), Failure> {
-    let Some(claims) = caller.get("claims") else { return Ok(()) };
-    match required_claims(program).find(|name| counts(name) && matches!(claims.get(name), None | Some(Value::Null))) {
-        Some(name) => Err(program.failure(&format!("the token has no `{name}`; add `// null` if it is optional"))),
-        None => Ok(()),
-    }
 }
 
 /// Returns a member that a program reads although `$caller` never has it.

@@ -12,6 +12,7 @@ use crate::message::{Failure, Message};
 use crate::route::compile::{Compiler, Place};
 use crate::route::engine::run::Run;
 use crate::route::engine::step::{Description, Flow, Step};
+use crate::route::identity::caller;
 use crate::transform::Uses;
 
 use super::Pattern;
@@ -28,6 +29,7 @@ pub struct Transform(Spanned<String>);
 pub(super) struct Mapping {
     transform: Arc<crate::transform::Transform>,
     uses: Uses,
+    caller: caller::Access,
 }
 
 impl Pattern for Transform {
@@ -44,7 +46,7 @@ impl Pattern for Transform {
 
 impl Mapping {
     pub(super) fn of(transform: Arc<crate::transform::Transform>) -> Self {
-        Self { uses: transform.uses(), transform }
+        Self { uses: transform.uses(), caller: caller::Access::of(transform.program()), transform }
     }
 
     /// Returns the contract of the result.
@@ -68,7 +70,7 @@ impl Mapping {
     /// Replaces the document with the result of the transform.
     fn apply(&self, run: &mut Run<'_>) -> Result<Flow, Failure> {
         let input = run.document_as(self.transform.from())?.clone();
-        let variables = run.variables_of(self.transform.program(), self.uses)?;
+        let variables = run.variables_of(self.transform.program(), self.uses, &self.caller)?;
         let output = self.transform.run(&input, &variables, run.limits())?;
         drop(input);
         run.set(output, Some(self.transform.to()))?;

@@ -15,7 +15,7 @@ use crate::route::identity::caller;
 use crate::route::ports::Ports;
 use crate::route::recovery::error_reply::error_reply;
 use crate::route::recovery::problem::Problem;
-use crate::transform::{Embedded, Variables};
+use crate::transform::Variables;
 
 use super::Plan;
 
@@ -77,7 +77,7 @@ impl ErrorForm {
         ports: &dyn Ports,
     ) -> Result<(Bytes, Format), Failure> {
         let program = self.map.program();
-        let document = program.only(problem, &known_variables(program, plan, request, ports)?, plan.limits())?;
+        let document = program.only(problem, &known_variables(&self.map, plan, request, ports)?, plan.limits())?;
         let document = document.map_err(|count| {
             program.failure(&format!("the expression must produce one value, but produced {count}"))
         })?;
@@ -87,13 +87,8 @@ impl ErrorForm {
 }
 
 /// Returns the variables of the mapping. The compiler refuses variables that exist only during a run.
-fn known_variables(
-    program: &Embedded,
-    plan: &Plan,
-    request: &Delivery,
-    ports: &dyn Ports,
-) -> Result<Variables, Failure> {
-    let [headers, properties, route, message, ..] = program.uses();
+fn known_variables(map: &Expression, plan: &Plan, request: &Delivery, ports: &dyn Ports) -> Result<Variables, Failure> {
+    let [headers, properties, route, message, ..] = map.program().uses();
     let Message { headers: mut sent, properties: labels, .. } = request.message.clone();
     sent.retain(|name, _| name != names::CALLER_CLAIMS && name != names::REQUEST);
     let value = |is_used: bool, make: &dyn Fn() -> Value| if is_used { make() } else { Value::Null };
@@ -104,6 +99,6 @@ fn known_variables(
         value(message, &|| variables::message(request, ports.now())),
         Value::Null,
         Value::Null,
-        caller::read(program, &request.message, plan.name(), ports.signer())?,
+        map.caller.read(map.program(), &request.message, &caller::Proof::default(), plan.name(), ports.signer())?,
     ])
 }

@@ -8,6 +8,7 @@ use uuid::Builder;
 
 use crate::endpoint::SHORT_STRING;
 use crate::message::{Field, Headers, Message, Text, header_names as names};
+use crate::route::identity::caller::Proof;
 use crate::route::identity::stamp::Stamp;
 use crate::route::ports::Identity;
 use crate::route::state::claim_check;
@@ -27,6 +28,7 @@ pub struct Progress {
     id_format: OnceLock<IdFormat>,
     replay: OnceLock<u64>,
     effects: OnceLock<Effects>,
+    caller: Proof,
 }
 
 /// The inputs of the ids of a message's requests. A message keeps its format, because receivers recognize repetitions by
@@ -77,6 +79,11 @@ impl Progress {
     /// Returns the id of a message: its own, or the one that the bus assigned.
     pub fn id_of<'m>(&'m self, message: &'m Message) -> Option<&'m Text> {
         message.properties.message_id.as_ref().or(self.id.get())
+    }
+
+    /// Returns the proof of the HTTP caller, which all parts and attempts share.
+    pub(crate) fn caller(&self) -> &Proof {
+        &self.caller
     }
 
     /// Returns the format of the ids of requests, if one was chosen.

@@ -38,10 +38,16 @@ impl Run<'_> {
     }
 
     /// Does the same, with the members of `$caller` that need a proof.
-    pub(crate) fn variables_of(&mut self, program: &Embedded, uses: Uses) -> Result<Variables, Failure> {
+    pub(crate) fn variables_of(
+        &mut self,
+        program: &Embedded,
+        uses: Uses,
+        access: &caller::Access,
+    ) -> Result<Variables, Failure> {
         let mut variables = self.variables(uses);
         if uses[CALLER] {
-            variables[CALLER] = caller::read(program, self.original(), self.route(), self.ports.signer())?;
+            let (proof, signer) = (self.progress.caller(), self.ports.signer());
+            variables[CALLER] = access.read(program, self.original(), proof, self.route(), signer)?;
         }
         Ok(variables)
     }

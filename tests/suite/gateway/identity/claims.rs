@@ -75,6 +75,22 @@ on_error: {{ retry: {{ immediate: 0, delayed: [100ms] }} }}
     assert!(sent.headers.keys().all(|name| !name.starts_with("trunkline-")), "{sent:?}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn parts_have_the_claims_of_their_own_message() {
+    const SPLIT: &str = "
+from: { http: { path: /r, callers: [users] } }
+steps:
+  - split: { by: ., steps: [set: { headers: { user: $caller.claims.sub } }, to: { amqp: { routing_key: out } }] }
+";
+    let (bus, _target) = start(&[("routes/r.yaml", SPLIT)], numbered).await;
+    for (token, user) in [(ADA, "ada"), (BOB, "bob")] {
+        assert_eq!(bus.post("/r", &[token], "[1, 2]").await.status, 202);
+        for _ in 0..2 {
+            assert_eq!(header(&bus.next("out").await, "user"), user);
+        }
+    }
+}
+
 /// The manual warns that the checks of the gateway do not apply to senders at the broker, and shows this remedy.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sender_at_the_broker_has_no_caller_and_no_roles() {
