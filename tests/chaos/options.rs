@@ -132,8 +132,10 @@ pub fn parse(arguments: impl Iterator<Item = String>) -> Vec<Run> {
         SHORT.iter().map(|test| test.name).chain([SHORT_REQUESTS]).for_each(|name| println!("{name}: test"));
         return Vec::new();
     }
-    let filters: Vec<_> = arguments.iter().filter(|argument| !argument.starts_with('-')).collect();
-    let is_wanted = |name: &str| filters.is_empty() || filters.iter().any(|filter| name.contains(filter.as_str()));
+    let skipped: Vec<_> = arguments.windows(2).filter(|pair| pair[0] == "--skip").map(|pair| &pair[1]).collect();
+    let filters: Vec<_> = arguments.iter().filter(|word| !word.starts_with('-') && !skipped.contains(word)).collect();
+    let matches = |name: &str, parts: &[&String]| parts.iter().any(|part| name.contains(part.as_str()));
+    let is_wanted = |name: &str| (filters.is_empty() || matches(name, &filters)) && !matches(name, &skipped);
     let options = |&Short { every, kinds, webhooks, .. }: &Short| {
         let plan = Plan { seed: 3, messages: 3_000, every, kinds: kinds.to_vec(), webhooks };
         Run::Messages(Options { plan, write_docs: false })
