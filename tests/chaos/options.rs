@@ -94,7 +94,7 @@ struct Words {
     /// Send the messages as signed webhooks, with faults of the bus and the broker.
     #[arg(long, conflicts_with_all = ["flood", "cluster"])]
     webhooks: bool,
-    /// Write the tables and the plot to docs/chaos.md if no message is lost.
+    /// Write the tables and the plot to docs/benchmarks.md if no message is lost.
     #[arg(long)]
     write_docs: bool,
 }

@@ -1,4 +1,4 @@
-//! Writes results to `docs/chaos.md`, which shows one run of each kind.
+//! Writes results to `docs/benchmarks.md`, which shows one run of each kind.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ pub fn write(options: &Options, tables: &str, plot: &str) -> io::Result<()> {
 
 /// Replaces the results of a kind of run.
 pub fn replace(mode: &str, results: &str) -> io::Result<()> {
-    let (path, start) = (docs().join("chaos.md"), format!("<!-- results: {mode} -->"));
+    let (path, start) = (docs().join("benchmarks.md"), format!("<!-- results: {mode} -->"));
     let page = std::fs::read_to_string(&path)?;
     let (before, rest) = page.split_once(&start).expect("the page has a place for the results");
     let (_, after) = rest.split_once(END).expect("the place has an end");

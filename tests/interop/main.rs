@@ -1,7 +1,7 @@
 //! Tests real client libraries with the real program and a real RabbitMQ, each used as its own documentation shows.
 //!
 //! `make interop` installs the clients and runs them all. The programs and the routes between them are in
-//! `examples/clients/`, and the result is the table in `docs/participants.md`.
+//! `examples/clients/`, and the result is the table in `docs/connect/frameworks.md`.
 
 #![allow(
     clippy::unwrap_used,

@@ -1,9 +1,9 @@
-//! The table in `docs/participants.md`.
+//! The table in `docs/connect/frameworks.md`.
 
 use super::cells::Cell;
 use super::participant::Participant;
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/participants.md");
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/connect/frameworks.md");
 
 /// The markers around the table.
 const MARKS: (&str, &str) = ("<!-- Written by `make interop`. -->\n", "<!-- End of the table. -->\n");
@@ -40,7 +40,7 @@ pub fn keep(table: &str) -> Result<(), String> {
         return Ok(());
     }
     if std::env::var_os("CI").is_some() {
-        return Err("the table in docs/participants.md is outdated: run `make interop`, and commit the page".to_owned());
+        return Err("docs/connect/frameworks.md is outdated: run `make interop`, and commit the page".to_owned());
     }
     std::fs::write(PAGE, new).expect("written");
     Ok(())

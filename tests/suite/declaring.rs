@@ -111,7 +111,7 @@ async fn an_exchange_of_another_program_is_used_as_it_is() {
 /// The policy from the documentation gives a queue without arguments the same dead-letter target as the bus does.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_printed_policy_gives_a_queue_its_dead_letter_target() {
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operations.md")).expect("readable");
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/queues.md")).expect("readable");
     let policy =
         page.split_once("orders '^orders$' '").and_then(|(_, rest)| rest.split_once('\'')).expect("a policy").0;
     let host = VirtualHost::new().await;

@@ -137,7 +137,7 @@ fn of_existing_queue(queue: &Queue, found: &Found, messages: u32) -> Vec<Finding
     });
     let lacks = (obstacle.is_none() && !missing.is_empty()).then(|| {
         let finding = Finding::note(&subject).declared("all guarantees of a queue that the bus declares");
-        finding.there(missing.join("; ")).remedy("see \"Who declares a queue\" in docs/operations.md")
+        finding.there(missing.join("; ")).remedy("see \"Who declares a queue\" in docs/queues.md")
     });
     differences.chain(lacks).collect()
 }

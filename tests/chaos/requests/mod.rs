@@ -45,7 +45,7 @@ pub struct Plan {
     /// Number of requests between two faults.
     #[arg(long, default_value_t = 500, value_parser = clap::value_parser!(u32).range(1..))]
     every: u32,
-    /// Write the table to docs/chaos.md if the run passes.
+    /// Write the table to docs/benchmarks.md if the run passes.
     #[arg(long)]
     write_docs: bool,
 }

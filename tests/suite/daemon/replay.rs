@@ -29,7 +29,7 @@ async fn the_printed_route_replays_each_dead_letter_once() {
         shop.session.declare(&crm).await.expect("declared");
     }
 
-    let (_folder, path) = project(&[("replay", &printed("docs/operations.md", "replay/routes/leads.yaml"))]);
+    let (_folder, path) = project(&[("replay", &printed("docs/when-a-message-fails.md", "replay/routes/leads.yaml"))]);
     let replay = Start::project(&path).at(host.url()).ready().await;
     let mut inbox = shop.source("test.crm").await;
     assert_eq!(shop.next(&mut inbox).await.message.properties.message_id.as_deref(), Some("good"));

@@ -1,4 +1,4 @@
-//! Checks that the files in `deploy/` are valid, and that the operations page mentions all of them.
+//! Checks that the files in `deploy/` are valid.
 
 use std::process::Command;
 
@@ -22,16 +22,11 @@ fn the_files_for_deployment_are_sound() {
         ("systemd-analyze", &["verify", "--recursive-errors=no", "trunkline.service"]),
     ];
     for (linter, arguments) in linters {
-        match Command::new(linter).args(arguments).current_dir(&folder).output() {
-            Err(_) => eprintln!("skipped: {linter} is not installed"),
-            Ok(said) => {
-                let text =
-                    format!("{}{}", String::from_utf8_lossy(&said.stdout), String::from_utf8_lossy(&said.stderr));
-                // The program is not installed on the test machine.
-                let fine = said.status.success() || text.contains("is not executable");
-                assert!(fine, "{linter}: {text}");
-            }
-        }
+        let said = Command::new(linter).args(arguments).current_dir(&folder).output();
+        let said = said.unwrap_or_else(|error| panic!("{linter}: {error}; `make test` installs it"));
+        let text = format!("{}{}", String::from_utf8_lossy(&said.stdout), String::from_utf8_lossy(&said.stderr));
+        // The program is not installed on the test machine.
+        assert!(said.status.success() || text.contains("is not executable"), "{linter}: {text}");
     }
 }
 
@@ -105,18 +100,5 @@ fn the_composed_service_runs_the_project() {
     for grace in [service["stop_grace_period"].as_str().and_then(|text| text.strip_suffix('s')), Some(unit)] {
         let grace: u64 = grace.expect("seconds").parse().expect("a number");
         assert!(grace > settings.shutdown.deadline.0.as_secs(), "{grace}");
-    }
-}
-
-#[test]
-fn every_header_of_ours_is_told() {
-    let page = std::fs::read_to_string(root().join("docs/operations.md")).expect("readable");
-    let code = std::fs::read_to_string(root().join("crates/document/src/message/header_names.rs")).expect("readable");
-    let constants = code.lines().filter(|line| line.starts_with("pub const "));
-    let names: Vec<&str> =
-        constants.filter_map(|line| line.split('"').nth(1)).filter(|name| !name.ends_with('-')).collect();
-    assert!(names.len() >= 20, "{names:?}");
-    for name in names {
-        assert!(page.contains(&format!("`{name}`")), "`{name}` is not documented");
     }
 }

@@ -4,6 +4,7 @@ mod architecture;
 mod conversion;
 mod deployment;
 mod guarantees;
+mod links;
 mod participants;
 mod patterns;
 mod project;
@@ -12,7 +13,7 @@ mod tutorial;
 
 pub(crate) use project::example;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::program::trunkline;
 
@@ -73,7 +74,7 @@ fn file_of(block: &Block) -> Option<(&str, &str)> {
 
 /// Returns the file that a page shows under a name.
 pub(crate) fn printed(page: &str, name: &str) -> String {
-    let text = std::fs::read_to_string(root().join(page)).expect("readable");
+    let text = read(page);
     let blocks = blocks(&text);
     let (_, text) = blocks.iter().filter_map(file_of).find(|(found, _)| *found == name).expect("is printed");
     text.to_owned()
@@ -83,10 +84,22 @@ fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
+fn read(path: impl AsRef<Path>) -> String {
+    std::fs::read_to_string(root().join(path)).expect("readable")
+}
+
+/// Returns the lines of a page outside of its code blocks.
+fn prose(page: &str) -> impl Iterator<Item = &str> {
+    page.split("```").step_by(2).flat_map(str::lines)
+}
+
+/// Returns the pages in the root, below `docs/`, and in the examples.
 fn pages() -> Vec<PathBuf> {
     let mut found: Vec<PathBuf> =
         std::fs::read_dir(root()).expect("a folder").map(|entry| entry.expect("an entry").path()).collect();
     found.retain(|path| path.extension().is_some_and(|ending| ending == "md"));
+    let examples = std::fs::read_dir(root().join("examples")).expect("a folder");
+    found.extend(examples.map(|entry| entry.expect("an entry").path().join("README.md")).filter(|path| path.exists()));
     let mut folders = vec![root().join("docs")];
     while let Some(folder) = folders.pop() {
         for entry in std::fs::read_dir(folder).expect("a folder") {
@@ -136,22 +149,6 @@ fn every_block_is_what_it_says() {
     assert!(seen > 10, "{seen} blocks");
 }
 
-/// Links to files in the repository must lead to existing files.
-#[test]
-fn every_link_leads_to_a_file() {
-    let mut seen = 0;
-    for page in pages() {
-        let text = std::fs::read_to_string(&page).expect("readable");
-        let prose = text.split("```").step_by(2);
-        let links = prose.flat_map(|part| part.split("](").skip(1)).filter_map(|rest| rest.split([')', '#']).next());
-        for link in links.filter(|link| !link.is_empty() && !link.contains(':')) {
-            assert!(page.with_file_name(link).exists(), "{}: there is no `{link}`", page.display());
-            seen += 1;
-        }
-    }
-    assert!(seen > 50, "{seen} links");
-}
-
 fn is_command(line: &str, makefile: &str, place: &str) {
     let words: Vec<&str> = line.split_whitespace().collect();
     match words.as_slice() {
@@ -172,7 +169,7 @@ fn is_command(line: &str, makefile: &str, place: &str) {
         }
         // The tutorial test runs these commands.
         ["rm" | "python3" | ".venv/bin/pip" | ".venv/bin/python", ..] => {}
-        ["git" | "docker", ..] => {}
+        ["git" | "docker" | "cd" | "mkdir" | "sudo" | "apt" | "systemctl", ..] => {}
         ["eval", script, ..] => {
             let script = script.trim_start_matches("\"$(");
             assert!(root().join(script).is_file(), "{place}: there is no `{script}`");

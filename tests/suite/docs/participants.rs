@@ -36,5 +36,5 @@ fn pages_print_the_files_that_real_clients_run_with() {
             assert!(same, "{} shows outdated files; run `TRUNKLINE_UPDATE_DOCS=1 cargo test`", path.display());
         }
     }
-    assert!(printed >= 30, "{printed} files");
+    assert!(printed >= 13, "{printed} files");
 }

@@ -1,11 +1,11 @@
-//! Follows the README, the tutorial and the page for web developers: saves every file, runs every command, and compares
+//! Follows the README, the tutorial and the page on HTTP endpoints: saves every file, runs every command, and compares
 //! the output. Programs for other terminals run next to the bus.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use super::{Block, blocks, file_of, root};
+use super::{Block, blocks, file_of, read, root};
 use crate::broker::soon;
 use crate::daemon::{Daemon, Start, VirtualHost};
 use crate::program::trunkline;
@@ -213,10 +213,6 @@ fn exit_code(block: &Block) -> i32 {
     code.parse().expect("a number")
 }
 
-fn read(path: &str) -> String {
-    std::fs::read_to_string(root().join(path)).expect("readable")
-}
-
 fn is_sound(folder: &Path) {
     let check = trunkline().folder(folder).args(["check", "--deny-warnings"]).run();
     assert_eq!(check.code, 0, "{check:?}");
@@ -224,37 +220,38 @@ fn is_sound(folder: &Path) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_readme_works_as_it_is_written() {
-    let page = read("README.md");
-    let (page, mistake) = page.split_once("\nIf you write `step:` instead of `steps:`").expect("shows a mistake");
     let mut reader = Reader::new(None);
-    reader.follow(page).await;
-    assert_eq!((reader.files, reader.compared), (5, 2));
+    reader.follow(&read("README.md")).await;
+    assert_eq!(reader.compared, 2);
     let commands = reader.commands.iter().filter_map(|command| command.split(' ').nth(1)).collect::<Vec<_>>();
-    assert_eq!(commands, ["install", "demo", "demo", "http://127.0.0.1:8080/api/chat", "check", "transform"]);
+    let request = "http://127.0.0.1:8080/api/chat";
+    assert_eq!(commands, ["demo", "test", "install", "init", "check", "test", "transform", "demo", request]);
     is_sound(reader.folder.path());
+}
 
-    let path = reader.folder.path().join("routes/inquiry.yaml");
-    let route = std::fs::read_to_string(&path).expect("written before");
-    std::fs::write(&path, route.replace("steps:", "step:")).expect("written");
+#[tokio::test(flavor = "multi_thread")]
+async fn the_tutorial_works_as_it_is_written() {
+    let page = read("docs/tutorial.md");
+    let (before, rest) = page.split_once("\nIf you write `step:` instead of `steps:`").expect("shows a mistake");
+    let (mistake, after) = rest.split_once("\n## ").expect("continues");
+    let mut reader = Reader::new(Some(VirtualHost::new().await));
+    reader.follow(&format!("{before}{after}")).await;
+    assert_eq!((reader.files, reader.compared), (15, 12), "{:?}", reader.commands);
+    is_sound(reader.folder.path());
+    reader.bus.take().expect("runs").stop().await;
+
+    let path = reader.folder.path().join("routes/bot/stock.yaml");
+    std::fs::write(&path, read(&path).replace("steps:", "step:")).expect("written");
     let out = trunkline().folder(reader.folder.path()).arg("check").run();
     assert_eq!(out.code, 2, "{out:?}");
     let report = &blocks(mistake)[0].text;
     assert!(out.stderr.contains(report.trim_end()), "{report}\n{}", out.stderr);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_tutorial_works_as_it_is_written() {
-    let mut reader = Reader::new(Some(VirtualHost::new().await));
-    reader.follow(&read("docs/tutorial.md")).await;
-    assert_eq!((reader.files, reader.compared), (15, 12), "{:?}", reader.commands);
-    is_sound(reader.folder.path());
-    reader.bus.take().expect("runs").stop().await;
-}
-
 /// The other sections of the page have routes for systems that exist nowhere. `project` checks them.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_page_for_web_developers_works_as_it_is_written() {
-    let page = read("docs/http.md");
+    let page = read("docs/connect/http-in.md");
     let (page, _) = page.split_once("\n## Requests\n").expect("has other sections");
     let mut reader = Reader::new(None);
     reader.follow(page).await;
