@@ -35,7 +35,7 @@ fn documented() -> BTreeSet<String> {
 
 /// Returns the headers whose constants the code takes from the crate `http`.
 fn standard_headers(code: &str) -> BTreeSet<String> {
-    let paths = matches(r"\bheader::(?:\{[^}]+|\w+)", code).join(" ");
+    let paths = matches(r"\b(?:http|hyper)::header::(?:\{[^}]+|\w+)", code).join(" ");
     matches(r"\b[A-Z_]+\b", &paths).iter().map(|name| name.to_lowercase().replace('_', "-")).collect()
 }
 
