@@ -60,7 +60,7 @@ pub(crate) fn row_failure(violations: Violations) -> Failure {
 fn describe(violation: &Violation) -> String {
     let Violation { path, rule, message, value, column, .. } = violation;
     let column = pointer::tokens(path).next().map(|name| format!("`{name}`")).or(column.map(|at| at.to_string()));
-    match (column, value.as_ref().filter(|value| !message.contains(*value))) {
+    match (column, value.as_ref().filter(|value| !value.is_empty())) {
         (Some(column), Some(value)) => format!("column {column} has `{value}`: {message}"),
         (Some(column), None) => format!("column {column}: {message}"),
         (None, _) if ["additionalProperties", "unevaluatedProperties"].contains(&rule.as_str()) => {

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use crate::contract::Contract;
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{Diagnostic, codes};
-use crate::format::csv::{Columns, DateOrder, DecimalMark, Grouping, Reader, UnknownColumns};
+use crate::format::csv::{Columns, DateOrder, DecimalMark, Grouping, Reader, Totals, UnknownColumns};
 use crate::route::compile::{Compiler, Place};
 use crate::route::engine::run::parts::{How, OnFailure};
 use crate::route::engine::step::Step;
@@ -52,6 +52,8 @@ pub struct ReadCsv {
     pub columns: Option<Spanned<Vec<Spanned<String>>>>,
     /// The treatment of columns that have no name or are not in the contract; `keep` if omitted.
     pub unknown_columns: Option<UnknownColumns>,
+    /// The treatment of a row of totals. If omitted, the row fails.
+    pub totals: Option<Totals>,
     /// Whether `"` encloses cells; true if omitted. Otherwise it is ordinary text.
     pub quotes: Option<bool>,
     /// Whether a row may omit or add empty cells at its end; false if omitted.
@@ -92,6 +94,7 @@ impl ReadCsv {
         reader.names = self.columns.as_ref().and_then(|written| csv_settings::names(compiler, written));
         reader.skip_lines = self.skip_lines;
         reader.unknown_columns = self.unknown_columns.unwrap_or_default();
+        reader.totals = self.totals;
         reader.quotes = self.quotes.unwrap_or(true);
         reader.ragged = self.ragged.unwrap_or_default();
         reader.trim = self.trim;

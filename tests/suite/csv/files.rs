@@ -51,7 +51,8 @@ fn contract_finds_the_header_in_any_letter_case() {
 fn refusal_names_the_setting_that_reads_the_file() {
     let plain = Route::reading(ROW, "contract: row");
     let rows = CLEAN.split_once('\n').expect("has rows").1;
-    let files: [(Vec<u8>, _, _); 9] = [
+    let files: [(Vec<u8>, _, _); 10] = [
+        (format!("{CLEAN}Total:,,3.50").into(), "line 4", "totals: ignore"),
         (b"sku,name,price\n007,M\xFCsli,1.50\nB,Tea,2\n".into(), "line 2", "charset: windows-1252"),
         (CLEAN.replace(',', "~").into(), "line 1", "delimiter: '~'"),
         (rows.into(), "line 1", "columns: [sku, name, price]"),

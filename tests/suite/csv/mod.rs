@@ -2,9 +2,11 @@
 
 mod batches;
 mod cells;
+mod commands;
 mod files;
 mod replay;
 mod round_trip;
 mod route;
 mod rows;
+mod settings;
 mod writing;

@@ -65,6 +65,17 @@ fn moved_step_does_not_drop_the_failed_rows() {
 }
 
 #[test]
+fn ignored_totals_keep_the_positions_of_a_replay() {
+    let file = "sku;price\nA;1\nSubtotal;1\nB;2,5\nC;3\n";
+    let letter = replayed(file, Route::new(ROW, &each_row("")).run(message(file)).1);
+    for (totals, expected) in [("ignore", &["m.3"][..]), ("keep", &["m.2", "m.3"])] {
+        let route = Route::new(ROW, &each_row(&format!("decimal: comma, totals: {totals}")));
+        let (sent, failure) = route.run(letter.clone());
+        assert!(ids(&sent) == expected && failure.is_none(), "{sent:?} {failure:?}");
+    }
+}
+
+#[test]
 fn too_many_rows_send_nothing() {
     let file = format!("sku;price\n{}", "A;1\n".repeat(10_001));
     Route::new(ROW, &each_row("")).assert_refuses(file, &["more than 10000 rows"]);

@@ -54,8 +54,12 @@ impl Rows {
 }
 
 impl Sheet<'_> {
+    fn data(&self) -> impl Iterator<Item = &Record> {
+        self.records.iter().filter(|record| !self.header.ignores(record))
+    }
+
     fn array(&self) -> Result<Value, Failure> {
-        let rows = self.records.iter().map(|record| {
+        let rows = self.data().map(|record| {
             let row = self.row(record).map_err(|violations| self.failure(violations));
             row.map_err(|failure| Failure { reason: format!("{}: {}", name(record), failure.reason), ..failure })
         });
@@ -66,8 +70,12 @@ impl Sheet<'_> {
         let (count, made) = (u32::try_from(self.records.len()).unwrap_or(MOST_PARTS), AtomicUsize::new(0));
         let record = |position: u32| self.records.get(position as usize - 1);
         let line = |position| record(position).map(name).unwrap_or_default();
+        let no_steps = Sequence::default();
         run.in_named_parts(each.how, count, line, |position, fork| {
             let record = record(position).ok_or_else(|| Failure::permanent(Kind::Internal, "the row is missing"))?;
+            if self.header.ignores(record) {
+                return Ok(&no_steps);
+            }
             fork.set(self.row(record).map_err(|violations| self.failure(violations))?, self.contract)?;
             split::count_bytes(fork, &made)?;
             split::belongs(fork, position, count);
@@ -93,7 +101,7 @@ impl Sheet<'_> {
         if failure.step.is_some() || failure.kind == Kind::Limit {
             return failure;
         }
-        let all = self.records.iter().filter_map(|record| self.row(record).err()).flat_map(Violations::into_vec);
+        let all = self.data().filter_map(|record| self.row(record).err()).flat_map(Violations::into_vec);
         Failure { violations: Violations::none_of(all.take(MAX_VIOLATIONS).collect()).err(), ..failure }
     }
 }

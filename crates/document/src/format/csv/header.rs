@@ -7,7 +7,8 @@ use crate::message::{MAX_VIOLATIONS, Members, Text, Value, Violation, Violations
 
 use super::cell::Converter;
 use super::record::{Cell, QUOTE_HINT, Quotes, Record};
-use super::{Column, Delimiter, Reader, UnknownColumns, in_line};
+use super::totals::has_totals;
+use super::{Column, Delimiter, Reader, Totals, UnknownColumns, in_line};
 
 pub(super) const RULE: &str = "csv-header";
 const CELLS: &str = "csv-cells";
@@ -80,11 +81,20 @@ impl<'r> Header<'r> {
         self.slots.iter().map(|slot| &slot.name)
     }
 
+    /// Whether the route drops a record. It keeps its position, so that a replay finds the same rows.
+    pub fn ignores(&self, record: &Record) -> bool {
+        self.reader.totals == Some(Totals::Ignore) && has_totals(record)
+    }
+
     /// Converts a record to an object.
     ///
     /// # Errors
     /// The record does not match the header, or cells do not have the types of their columns.
     pub fn row(&self, record: &Record) -> Result<Value, Violations> {
+        if self.reader.totals.is_none() && has_totals(record) {
+            let message = "the row seems to contain totals; set `totals: ignore`, or `totals: keep` if it is data";
+            return Err(in_line(record.line, "csv-totals", message).into());
+        }
         self.check_shape(record)?;
         let converter = Converter { reader: self.reader, delimiter: self.delimiter };
         let (mut members, mut violations) = (Members::with_capacity(self.slots.len()), Vec::new());

@@ -16,6 +16,7 @@ mod number;
 mod reader;
 mod record;
 mod settings;
+mod totals;
 mod writer;
 
 pub use batch::{Batch, Batches, Excerpt};
@@ -24,7 +25,7 @@ pub(crate) use column::{Column, Type, Types};
 pub use header::Header;
 pub use reader::{Labels, Reader, Table};
 pub use record::Record;
-pub use settings::{Audience, DateOrder, DecimalMark, Delimiter, Grouping, LineEnd, UnknownColumns};
+pub use settings::{Audience, DateOrder, DecimalMark, Delimiter, Grouping, LineEnd, Totals, UnknownColumns};
 pub use writer::Writer;
 
 use crate::message::Violation;

@@ -9,7 +9,8 @@ use super::decode::Window;
 use super::layout::Layout;
 use super::record::{Parser, Record, split_line};
 use super::{
-    Columns, DateOrder, DecimalMark, Delimiter, Error, Excerpt, Grouping, Header, LONGEST_ROW, UnknownColumns, in_line,
+    Columns, DateOrder, DecimalMark, Delimiter, Error, Excerpt, Grouping, Header, LONGEST_ROW, Totals, UnknownColumns,
+    in_line,
 };
 
 /// The settings for reading files.
@@ -28,6 +29,8 @@ pub struct Reader {
     pub delimiter: Option<Delimiter>,
     /// The number of lines above the table.
     pub skip_lines: Option<u32>,
+    /// The treatment of rows of totals. `None` refuses them.
+    pub totals: Option<Totals>,
     /// Whether quotes enclose cells.
     pub quotes: bool,
     /// Whether a row may omit or add empty cells at its end.
@@ -79,6 +82,7 @@ impl Reader {
             charset: None,
             delimiter: None,
             skip_lines: None,
+            totals: None,
             quotes: true,
             ragged: false,
             trim: None,

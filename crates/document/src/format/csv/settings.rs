@@ -103,6 +103,17 @@ pub enum UnknownColumns {
     Ignore,
 }
 
+/// The treatment of a row that has a label such as `Total`, and then only figures.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Totals {
+    /// The row is data.
+    Keep,
+    /// The row is dropped.
+    Ignore,
+}
+
 /// The reader of a written file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
