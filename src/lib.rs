@@ -9,6 +9,7 @@ pub(crate) mod redaction;
 pub mod route;
 pub mod telemetry;
 pub mod adapter;
+pub mod connector;
 pub mod runtime;
 pub mod gateway;
 pub mod ops;

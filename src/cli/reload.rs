@@ -13,7 +13,7 @@ use crate::diagnostic::{Diagnostic, Severity};
 use crate::endpoint::Adapter;
 use crate::endpoint::store::Store;
 use crate::route::Plan;
-use crate::runtime::{Handle, Reloaded};
+use crate::runtime::{Handle, Reloaded, erased};
 use crate::telemetry::events;
 
 use super::run::Error;
@@ -72,12 +72,12 @@ impl Running {
         let loaded = self.load_again().await;
         match loaded {
             Ok((project, adapter)) => {
-                if let Err(reason) = self.http.reload(&self.folder, &project.settings.http, &project.plans) {
-                    bus.refuse_reload(1, &reason);
-                    return Err(reason);
-                }
+                let prepared = project.links(&self.folder).and_then(|links| {
+                    self.http.reload(&self.folder, &project.settings.http, &project.plans).map(|()| links)
+                });
+                let links = prepared.inspect_err(|reason| bus.refuse_reload(1, reason))?;
                 self.log_findings(&project.settings, &project.plans);
-                Ok(bus.reload(project.plans, adapter))
+                Ok(bus.reload_all(erased(project.plans), adapter, links))
             }
             Err((errors, first)) => {
                 bus.refuse_reload(errors, &first);

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
 use tokio::sync::mpsc;
 
@@ -18,6 +19,9 @@ use super::doctor::log_unknown_bindings;
 use super::reload::Running;
 use super::watch::Watcher;
 use super::{Exit, output};
+
+/// The time that blocking calls have at the exit. A call on a network drive can hang forever.
+const BLOCKED_DEADLINE: Duration = Duration::from_secs(2);
 
 pub(super) fn run(folder: &Path, embedded: bool) -> Exit {
     let project = Running::load(folder, embedded);
@@ -52,6 +56,8 @@ pub(super) enum Error {
     Ops(#[from] ops::Error),
     #[error("{0}")]
     Http(String),
+    #[error("{0}")]
+    Connector(String),
     #[error("the process cannot be initialized: {0}")]
     Process(#[from] std::io::Error),
 }
@@ -63,14 +69,16 @@ fn serve(folder: &Path, embedded: bool, project: Project) -> Result<(), Error> {
     // threads, which end first.
     let sockets = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let threads = Threads::start(project.settings.threads)?;
-    sockets.block_on(async {
+    let served = sockets.block_on(async {
+        let links = project.links(folder).map_err(Error::Connector)?;
         let (mut running, adapter) = Running::new(folder, embedded, project.settings)?;
         let mut signals = Signals::listen()?;
         let store = store(folder, &running.settings).await?;
         let broker = matches!(running.settings.broker, Broker::Embedded).then(|| Arc::clone(&adapter));
         let connections = Connections { adapter, store: store.clone(), connector: running.http.connector() };
         let plans = project.plans.clone();
-        let mut bus = Bus::start_at(threads.executors(), project.plans, connections, bounds(&running.settings));
+        let routes = runtime::erased(project.plans);
+        let mut bus = Bus::start_all(threads.executors(), routes, connections, links, bounds(&running.settings));
         running.listen(&plans, &mut bus, store).await?;
         let ops = &running.settings.ops;
         let listener = ops::Settings { listen: ops.listen, allow_remote: ops.allow_remote };
@@ -85,7 +93,10 @@ fn serve(folder: &Path, embedded: bool, project: Project) -> Result<(), Error> {
             () = live(bus, running, plans, &mut signals, &mut asked, watcher) => Ok(()),
             () = systemd::watchdog(&probe) => Ok(()),
         }
-    })
+    });
+    drop(threads);
+    sockets.shutdown_timeout(BLOCKED_DEADLINE);
+    served
 }
 
 /// Runs the bus from the first route to the last message. Reloads and drains it on request.

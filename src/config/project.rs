@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::connector;
 use crate::contract::{Files, Registry};
 use crate::diagnostic::{Diagnostic, Severity, SourceFile, codes};
+use crate::endpoint::external::Links;
 use crate::route::{Library, Plan, SubRoutes, check_set, compile};
 use crate::transform::{Transform, Transforms, Use};
 
@@ -140,6 +142,7 @@ impl Project {
             diagnostics.extend(wrong);
         }
         diagnostics.extend(check_set(plans.iter().map(AsRef::as_ref)));
+        diagnostics.extend(settings.connectors().iter().flat_map(|connector| connector.check(&plans)));
         if is_sound(&diagnostics) {
             // These warnings would only distract from errors, which cause most of them.
             diagnostics.extend(unused::unused(sources));
@@ -178,6 +181,11 @@ impl Project {
     pub(crate) fn check_http(&mut self, folder: &Path, environment: &Environment) {
         self.diagnostics.extend(http::review(folder, environment, &self.settings, &self.plans));
         sort(&mut self.diagnostics);
+    }
+
+    /// Creates the drivers and pumps of the routes. Must be called in the runtime that has the sockets.
+    pub(crate) fn links(&self, folder: &Path) -> Result<Links, String> {
+        connector::links(folder, &self.settings.connectors(), &self.plans)
     }
 
     /// Accepts a folder without routes if it holds contracts or transforms. Such a folder can be checked, not run.

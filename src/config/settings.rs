@@ -22,6 +22,7 @@ use super::project::SETTINGS_FILE;
 use super::secrets;
 use super::store::Store;
 use super::units::{Duration, Size};
+use crate::connector::{self, Connector};
 use crate::diagnostic::{Diagnostic, SourceFile};
 use crate::endpoint::topology::QueueSizes;
 use crate::message;
@@ -218,6 +219,11 @@ impl Default for Directories {
 }
 
 impl Settings {
+    /// Returns the connectors of all kinds.
+    pub(crate) fn connectors(&self) -> Vec<&dyn Connector> {
+        vec![&connector::schedule::Clock]
+    }
+
     /// Reads the settings of the project in a folder: the file if it exists, overridden by the environment. Resolves
     /// secrets and checks the result.
     pub fn load(folder: &Path, environment: &Environment) -> Result<Self, Vec<Diagnostic>> {

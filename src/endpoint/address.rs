@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::message::{Class, Failure, Kind, Message, Stage, Text};
 
-use super::{BoxFuture, EndpointError};
+use super::{BoxFuture, EndpointError, ExternalRequest};
 
 /// A publishing address in AMQP 0-9-1: an exchange (`""` is the default exchange) and a routing key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -31,6 +31,70 @@ pub enum Address {
     Broker(BrokerAddress),
     /// An operation of a system that speaks HTTP.
     Http(Arc<HttpRequest>),
+    /// An operation of any other system.
+    External(Arc<ExternalRequest>),
+}
+
+impl Address {
+    /// Returns the request, unless it goes to the broker.
+    pub(crate) fn outside(&self) -> Option<&dyn OutsideRequest> {
+        match self {
+            Self::Broker(_) => None,
+            Self::Http(request) => Some(&**request),
+            Self::External(request) => Some(&**request),
+        }
+    }
+}
+
+/// A request to a system outside the broker, of any kind.
+pub(crate) trait OutsideRequest: Sync {
+    /// Returns the name of the system.
+    fn system(&self) -> String;
+
+    /// Returns the system with the operation.
+    fn operation(&self) -> String;
+
+    /// Returns the system, the action and the thing that it acts on.
+    fn resource(&self) -> [&str; 3];
+
+    /// Whether a repeated request does no harm.
+    fn is_repeatable(&self) -> bool;
+}
+
+impl OutsideRequest for HttpRequest {
+    fn system(&self) -> String {
+        self.target.to_string()
+    }
+
+    fn operation(&self) -> String {
+        self.to_string()
+    }
+
+    fn resource(&self) -> [&str; 3] {
+        [&self.target, &self.method, self.path.as_str().split('?').next().unwrap_or_default()]
+    }
+
+    fn is_repeatable(&self) -> bool {
+        self.is_repeatable
+    }
+}
+
+impl OutsideRequest for ExternalRequest {
+    fn system(&self) -> String {
+        self.operation.system.to_string()
+    }
+
+    fn operation(&self) -> String {
+        self.operation.to_string()
+    }
+
+    fn resource(&self) -> [&str; 3] {
+        [&self.operation.system.name, self.operation.system.kind, &self.operation.name]
+    }
+
+    fn is_repeatable(&self) -> bool {
+        self.is_repeatable
+    }
 }
 
 impl From<BrokerAddress> for Address {
@@ -66,6 +130,7 @@ impl fmt::Display for Address {
         match self {
             Self::Broker(BrokerAddress { exchange, routing_key }) => write!(f, "{exchange}/{routing_key}"),
             Self::Http(request) => request.fmt(f),
+            Self::External(request) => request.operation.fmt(f),
         }
     }
 }
@@ -113,20 +178,35 @@ impl From<Refusal> for Failure {
 impl Refusal {
     /// Returns the refusal of a request that was not sent.
     pub fn not_sent(to: &HttpRequest, reason: &str) -> Self {
-        let reason = format!("{} cannot be reached: {reason}", to.target);
-        Self { class: Class::Transient, kind: Kind::Participant, reason }
+        Self::unreached(to, reason)
     }
 
     /// Returns the refusal of a request that the target may have processed. It is transient if a repetition does no harm.
     pub fn not_answered(to: &HttpRequest, reason: &str) -> Self {
-        if to.is_repeatable {
-            let reason = format!("{} did not answer: {reason}", to.target);
+        Self::unanswered(to, reason)
+    }
+
+    /// Whether the system works, and only refuses this message.
+    pub(crate) fn is_about_message(&self) -> bool {
+        self.class == Class::Permanent && self.kind != Kind::Unknown
+    }
+
+    /// Returns [`Self::not_sent`] for any kind of request.
+    pub(crate) fn unreached(to: &dyn OutsideRequest, reason: &str) -> Self {
+        let reason = format!("{} cannot be reached: {reason}", to.system());
+        Self { class: Class::Transient, kind: Kind::Participant, reason }
+    }
+
+    /// Returns [`Self::not_answered`] for any kind of request.
+    pub(crate) fn unanswered(to: &dyn OutsideRequest, reason: &str) -> Self {
+        let (system, operation) = (to.system(), to.operation());
+        if to.is_repeatable() {
+            let reason = format!("{system} did not answer: {reason}");
             return Self { class: Class::Transient, kind: Kind::Timeout, reason };
         }
         let reason = format!(
-            "`{to}` may have been processed, because the answer is missing: {reason}. Check {}, and replay the message if \
-             it was not",
-            to.target
+            "`{operation}` may have been processed, because the answer is missing: {reason}. Check {system}, and replay \
+             the message if it was not"
         );
         Self { class: Class::Permanent, kind: Kind::Unknown, reason }
     }

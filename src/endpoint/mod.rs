@@ -6,6 +6,7 @@
 
 mod address;
 pub mod declaration;
+pub(crate) mod external;
 pub mod found;
 pub mod settings;
 pub mod store;
@@ -18,7 +19,9 @@ use std::time::Duration;
 
 use crate::message::{Message, Text};
 
+pub(crate) use address::OutsideRequest;
 pub use address::{Address, BrokerAddress, Connector, HttpRequest, Refusal, STATUS};
+pub use external::{ExternalOperation, ExternalRequest, System};
 
 use found::Found;
 use topology::{Binding, Topology, Undeclared};

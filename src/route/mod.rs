@@ -3,8 +3,8 @@
 //! [`model`] represents the file, [`mod@compile`] checks it and resolves its names, and [`Plan`] processes messages. A
 //! plan accesses the outside world only through its [`ports`].
 //!
-//! The modules are in dependency order: each one may use only those above it. The exceptions are `pattern`, `model` and
-//! `compile`, because a pattern compiles its own settings, which can contain steps.
+//! The modules are in dependency order: each one may use only those above it. The exceptions are `kind`, `pattern`,
+//! `model` and `compile`, because kinds and patterns compile their own settings, which can contain steps.
 
 pub(crate) mod notation;
 pub mod ports;
@@ -14,6 +14,7 @@ pub(crate) mod state;
 pub mod recovery;
 pub mod engine;
 pub mod plan;
+pub mod kind;
 pub mod pattern;
 pub mod model;
 pub mod compile;
@@ -26,7 +27,6 @@ pub(crate) use body::{names_format, read, weight};
 pub use compile::{Library, SubRoutes, check_set, compile};
 pub use engine::outcome::{Ended, Outcome};
 pub use engine::reply_address::ReplyAddresses;
-pub(crate) use plan::batcher::Batcher;
 pub use plan::order::Order;
 pub use plan::{Plan, Processed};
 pub use recovery::dead_letter::{Origin, dead_letter, without_headers};

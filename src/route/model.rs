@@ -9,8 +9,9 @@ use serde::de::{self, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use crate::diagnostic::yaml::Spanned;
-use crate::endpoint::settings::{Endpoint, SourceKind};
+use crate::endpoint::settings::Endpoint;
 
+use super::kind::SourceKind;
 use super::pattern;
 use super::pattern::Settings;
 
@@ -21,8 +22,8 @@ pub struct Route {
     /// The purpose of the route, in one sentence.
     #[serde(default)]
     pub description: Option<String>,
-    /// The queue that the route consumes, such as `amqp: { queue: shop.orders }`. With `http`, callers reach the queue
-    /// over HTTP. Then `amqp` can be omitted, and the queue has the name of the route.
+    /// The queue that the route consumes, such as `amqp: { queue: shop.orders }`. Every other source puts its
+    /// messages into this queue. With such a source, `amqp` can be omitted, and the queue has the name of the route.
     pub from: Spanned<Endpoint<SourceKind>>,
     /// The contract of the incoming messages, such as `chat/order` or `erp/order#Order`. A message that violates it
     /// becomes a dead letter. If omitted, the route reads the body only when a step needs the document.

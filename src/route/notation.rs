@@ -9,6 +9,10 @@ pub(crate) fn rfc3339(time: SystemTime) -> String {
     format!("{timestamp:.3}")
 }
 
+pub(crate) fn parse_rfc3339(text: &str) -> Option<SystemTime> {
+    text.parse::<jiff::Timestamp>().ok()?.try_into().ok()
+}
+
 pub(crate) fn shorten(text: &str, longest: usize) -> String {
     if text.len() <= longest {
         return text.to_owned();

@@ -6,13 +6,16 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use tokio_util::task::TaskTracker;
 
 use crate::endpoint::Adapter;
+use crate::endpoint::external::Links;
 use crate::telemetry::events;
 
-use super::compiled_route::CompiledRoute;
+use super::compiled_route::{CompiledRoute, erased};
 use super::connections::Connections;
 use super::depths;
+use super::drivers::Drivers;
 use super::inlet::Inlet;
 use super::reload::Running;
 use super::settings::Settings;
@@ -23,6 +26,8 @@ use super::threads::Executors;
 
 /// The time that the session has to close.
 const CLOSE_DEADLINE: Duration = Duration::from_secs(5);
+/// The time that pumps have to get their last confirms.
+const PUMP_DEADLINE: Duration = Duration::from_secs(5);
 
 /// The bus.
 pub struct Bus;
@@ -36,6 +41,9 @@ pub struct Handle {
     pub(super) running: BTreeMap<String, Running>,
     /// The earlier routes that may still have messages in flight.
     pub(super) retired: Vec<Arc<RouteStatus>>,
+    pub(super) drivers: Drivers,
+    /// The pumps among the tasks in `routes`.
+    pub(super) pumps: TaskTracker,
 }
 
 impl Bus {
@@ -64,14 +72,15 @@ impl Bus {
         connections: Connections,
         settings: Settings,
     ) -> Handle {
-        let compiled_routes = plans.into_iter().map(|plan| plan as Arc<dyn CompiledRoute>).collect();
-        Self::start_all(executors, compiled_routes, connections, settings)
+        Self::start_all(executors, erased(plans), connections, Links::default(), settings)
     }
 
-    pub(super) fn start_all(
+    /// Does the same with drivers and pumps. The pumps run in the current runtime, which has the sockets.
+    pub(crate) fn start_all(
         executors: Executors,
         compiled_routes: Vec<Arc<dyn CompiledRoute>>,
         connections: Connections,
+        links: Links,
         settings: Settings,
     ) -> Handle {
         events::starting(connections.adapter.name(), compiled_routes.len());
@@ -79,8 +88,15 @@ impl Bus {
         if shared.status.note().is_some() {
             events::not_durable();
         }
-        let mut handle = Handle { shared, routes: JoinSet::new(), running: BTreeMap::new(), retired: Vec::new() };
-        handle.reload_all(compiled_routes, None);
+        let mut handle = Handle {
+            shared,
+            routes: JoinSet::new(),
+            running: BTreeMap::new(),
+            retired: Vec::new(),
+            drivers: Drivers::default(),
+            pumps: TaskTracker::new(),
+        };
+        handle.apply(compiled_routes, None, links);
         let (shared, stop) = (Arc::clone(&handle.shared), handle.shared.stop.clone());
         let watch = async move {
             let _stopped = stop.run_until_cancelled(depths::watch(shared)).await;
@@ -156,9 +172,18 @@ impl Handle {
         running.chain(&self.retired).map(|status| status.in_flight()).sum()
     }
 
+    /// Stops the pumps, and waits for their last confirms.
+    async fn stop_pumps(&self) {
+        self.running.values().for_each(|route| route.stop_pumps.cancel());
+        self.pumps.close();
+        // An item without a confirm stays at its origin.
+        let _late = tokio::time::timeout(PUMP_DEADLINE, self.pumps.wait()).await;
+    }
+
     /// Stops consuming, finishes and acknowledges the messages in flight, and closes the session. Returns the number of
     /// messages that were still in flight at the deadline. The broker redelivers them.
     pub async fn shutdown(mut self) -> usize {
+        self.stop_pumps().await;
         events::draining(self.in_flight());
         self.shared.stop.cancel();
         let drain = async { while self.routes.join_next().await.is_some() {} };

@@ -1,5 +1,7 @@
 //! The interface between the runtime and a compiled route. Tests implement it with routes that panic or never end.
 
+use std::sync::Arc;
+
 use crate::endpoint::topology::Topology;
 use crate::endpoint::{BoxFuture, BrokerAddress, Delivery};
 use crate::message::{Failure, Message, Text};
@@ -86,6 +88,11 @@ pub trait CompiledRoute: Send + Sync + 'static {
     ) -> BoxFuture<'a, Processed>;
 }
 
+/// Returns routes as trait objects.
+pub(crate) fn erased<W: CompiledRoute>(routes: impl IntoIterator<Item = Arc<W>>) -> Vec<Arc<dyn CompiledRoute>> {
+    routes.into_iter().map(|route| route as Arc<dyn CompiledRoute>).collect()
+}
+
 impl CompiledRoute for Plan {
     fn name(&self) -> &str {
         self.name()
@@ -152,8 +159,9 @@ impl CompiledRoute for Plan {
     }
 
     fn calls(&self) -> bool {
-        let asks_broker = |target: &Target| !matches!(target, Target::Http(_));
-        self.all_steps().iter().any(|placed| placed.step.calls() && placed.step.targets().iter().any(asks_broker))
+        self.all_steps()
+            .iter()
+            .any(|placed| placed.step.calls() && placed.step.targets().iter().any(Target::is_at_broker))
     }
 
     fn replies_to(&self) -> Option<&ReplyAddresses> {

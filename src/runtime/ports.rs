@@ -7,7 +7,7 @@ use tokio::sync::watch;
 use uuid::Uuid;
 
 use crate::endpoint::store::{Change, Claim, Key, Name, Record, WhenFull};
-use crate::endpoint::{Address, BoxFuture, BrokerAddress, Connector, HttpRequest, Sink};
+use crate::endpoint::{Address, BoxFuture, BrokerAddress, Connector, Refusal, Sink};
 use crate::message::{Class, Failure, Kind, Message, Properties, Stage, Text};
 use crate::route::ports::Identity;
 use crate::route::ports::signer::Signer;
@@ -15,6 +15,7 @@ use crate::route::ports::{Handler, Ports, not_answered, not_sent};
 use crate::telemetry::events;
 
 use super::caller::Caller;
+use super::drivers::Drivers;
 use super::keys::Keys;
 use super::readers::Readers;
 use super::status::RouteStatus;
@@ -24,8 +25,9 @@ use super::tap::{Event, Tap, What};
 pub(super) struct LivePorts {
     pub(super) sink: Arc<dyn Sink>,
     pub(super) caller: Option<Arc<Caller>>,
-    /// The connections to systems outside the broker.
+    /// The connections to HTTP targets.
     pub(super) connector: Arc<dyn Connector>,
+    pub(super) drivers: Drivers,
     pub(super) keys: Keys,
     pub(super) signer: Arc<Signer>,
     pub(super) status: Arc<RouteStatus>,
@@ -131,16 +133,16 @@ impl LivePorts {
     /// Sends a request to a system outside the broker.
     fn exchange(
         &self,
-        to: &Arc<HttpRequest>,
+        to: &Address,
         message: Message,
-        timeout: Duration,
         asker: Identity,
+        send: impl FnOnce(Message) -> BoxFuture<'static, Result<Message, Refusal>>,
     ) -> BoxFuture<'static, Result<Message, Failure>> {
-        let at = Address::Http(Arc::clone(to));
+        let at = to.clone();
         self.tell(|| What::Sent { to: at.clone(), message: message.clone() });
         self.status.breakers.begins(&at, || asker);
         let started = Instant::now();
-        let exchange = self.connector.exchange(to, message, timeout);
+        let exchange = send(message);
         let (status, tap) = (Arc::clone(&self.status), self.tap.clone());
         Box::pin(async move {
             match exchange.await {
@@ -149,6 +151,10 @@ impl LivePorts {
                     tell(&tap, &status, || What::Answered(answer.clone()));
                     status.breakers.succeeded(&at);
                     Ok(answer)
+                }
+                Err(refusal) if matches!(at, Address::External(_)) && refusal.is_about_message() => {
+                    status.breakers.succeeded(&at);
+                    Err(refusal.into())
                 }
                 Err(refusal) => Err(status.breakers.failed(&at, asker, refusal.into())),
             }
@@ -178,7 +184,12 @@ impl Ports for LivePorts {
     ) -> BoxFuture<'static, Result<Message, Failure>> {
         match to {
             Address::Broker(to) => self.ask(to, message, timeout, asker),
-            Address::Http(to) => self.exchange(to, message, timeout, asker),
+            Address::Http(request) => {
+                self.exchange(to, message, asker, |message| self.connector.exchange(request, message, timeout))
+            }
+            Address::External(request) => {
+                self.exchange(to, message, asker, |message| self.drivers.exchange(request, message, timeout))
+            }
         }
     }
 

@@ -3,7 +3,7 @@
 //! Unchanged routes are not touched. The new version of a changed route runs beside the old one, which is drained only
 //! when the new one consumes messages. So each message is processed by one version only, and a new version that the
 //! broker refuses leaves the old one running. If order is kept, the new version prepares everything but its consumer
-//! before the old one is drained.
+//! before the old one is drained. Pumps belong to their version of the route.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,13 +12,16 @@ use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use crate::endpoint::Adapter;
+use crate::endpoint::external::{Links, RoutePump};
 use crate::endpoint::topology::Topology;
+use crate::telemetry::source::SourceTelemetry;
 use crate::telemetry::{events, metrics};
 
 use super::bus::Handle;
-use super::compiled_route::CompiledRoute;
+use super::compiled_route::{CompiledRoute, erased};
+use super::pump::PumpTask;
 use super::readers::Readers;
-use super::status::{RouteStatus, State};
+use super::status::{RouteStatus, SourceState, State};
 use super::supervisor::{Route, supervise};
 
 /// A route and the token that stops it.
@@ -26,6 +29,10 @@ pub(super) struct Running {
     pub(super) compiled: Arc<dyn CompiledRoute>,
     pub(super) status: Arc<RouteStatus>,
     stop: CancellationToken,
+    /// Stops only the pumps.
+    pub(super) stop_pumps: CancellationToken,
+    /// The settings of the pumps.
+    pump_identities: Vec<String>,
 }
 
 /// The result of a reload, by the names of the routes.
@@ -49,7 +56,17 @@ impl Handle {
         plans: impl IntoIterator<Item = Arc<W>>,
         adapter: Option<Arc<dyn Adapter>>,
     ) -> Reloaded {
-        let reloaded = self.reload_all(plans.into_iter().map(|plan| plan as Arc<dyn CompiledRoute>).collect(), adapter);
+        self.reload_all(erased(plans), adapter, Links::default())
+    }
+
+    /// Does the same with drivers and pumps.
+    pub(crate) fn reload_all(
+        &mut self,
+        compiled_routes: Vec<Arc<dyn CompiledRoute>>,
+        adapter: Option<Arc<dyn Adapter>>,
+        links: Links,
+    ) -> Reloaded {
+        let reloaded = self.apply(compiled_routes, adapter, links);
         events::reloaded(&reloaded.added, &reloaded.changed, &reloaded.removed);
         metrics::reloaded(true);
         self.shared.status.set_refused(None);
@@ -63,11 +80,13 @@ impl Handle {
         self.shared.status.set_refused(Some(first.to_owned()));
     }
 
-    pub(super) fn reload_all(
+    pub(super) fn apply(
         &mut self,
         compiled_routes: Vec<Arc<dyn CompiledRoute>>,
         adapter: Option<Arc<dyn Adapter>>,
+        links: Links,
     ) -> Reloaded {
+        self.drivers.replace(links.drivers);
         let same_broker = adapter.is_none();
         if let Some(adapter) = adapter {
             self.shared.set_adapter(adapter);
@@ -85,8 +104,13 @@ impl Handle {
         let mut replaced = Vec::new();
         for compiled in compiled_routes {
             let name = compiled.name().to_owned();
+            let pumps: Vec<RoutePump> = links.pumps.iter().filter(|pump| pump.route == name).cloned().collect();
             let now = match before.remove(&name) {
-                Some(old) if same_broker && old.compiled.version() == compiled.version() => {
+                Some(old)
+                    if same_broker
+                        && old.compiled.version() == compiled.version()
+                        && old.pump_identities == identities(&pumps) =>
+                {
                     reloaded.unchanged.push(name.clone());
                     old
                 }
@@ -94,13 +118,13 @@ impl Handle {
                     reloaded.changed.push(name.clone());
                     replaced.push(Arc::clone(&old.compiled));
                     let before = compiled.ordered().then(|| Arc::clone(&old.status));
-                    let new = self.start(compiled, before);
+                    let new = self.start(compiled, pumps, before);
                     self.hand_over(old, &new);
                     new
                 }
                 None => {
                     reloaded.added.push(name.clone());
-                    self.start(compiled, None)
+                    self.start(compiled, pumps, None)
                 }
             };
             running.insert(name, now);
@@ -122,12 +146,32 @@ impl Handle {
         reloaded
     }
 
-    fn start(&mut self, compiled: Arc<dyn CompiledRoute>, before: Option<Arc<RouteStatus>>) -> Running {
+    fn start(
+        &mut self,
+        compiled: Arc<dyn CompiledRoute>,
+        pumps: Vec<RoutePump>,
+        before: Option<Arc<RouteStatus>>,
+    ) -> Running {
         let status = self.shared.status.of_route(&*compiled);
         let stop = self.shared.stop.child_token();
-        let route = Route { compiled: Arc::clone(&compiled), status: Arc::clone(&status), stop: stop.clone(), before };
+        let (stop_pumps, pump_identities) = (stop.child_token(), identities(&pumps));
+        for source in pumps {
+            status.set_source(source.kind, SourceState::Starting);
+            let task = PumpTask {
+                shared: Arc::clone(&self.shared),
+                compiled: Arc::clone(&compiled),
+                status: Arc::clone(&status),
+                telemetry: SourceTelemetry::new(&status.name, source.kind),
+                source,
+                stop: stop_pumps.clone(),
+            };
+            self.routes.spawn(self.pumps.track_future(task.supervise()));
+        }
+        let drivers = self.drivers.of(compiled.endpoints());
+        let route =
+            Route { compiled: Arc::clone(&compiled), status: Arc::clone(&status), stop: stop.clone(), before, drivers };
         self.routes.spawn_on(supervise(Arc::clone(&self.shared), route), &self.shared.executors.routes);
-        Running { compiled, status, stop }
+        Running { compiled, status, stop, stop_pumps, pump_identities }
     }
 
     /// Drains the old route when the new one consumes messages, waits for the old one, or has been replaced itself.
@@ -145,4 +189,8 @@ impl Handle {
         };
         self.routes.spawn_on(replace, &self.shared.executors.routes);
     }
+}
+
+fn identities(pumps: &[RoutePump]) -> Vec<String> {
+    pumps.iter().map(|source| source.pump.identity()).collect()
 }

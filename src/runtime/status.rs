@@ -1,5 +1,6 @@
 //! The state of the bus and its routes, for probes and metrics.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
@@ -30,8 +31,8 @@ pub enum State {
     Down,
     /// The broker refuses something that the route needs. An operator must change something.
     Refused,
-    /// The route consumes nothing: a dead letter cannot be published, the store does not work, or an endpoint that
-    /// every message needs fails.
+    /// Messages do not flow: a dead letter cannot be published, the store or a source does not work, or an endpoint
+    /// that every message needs fails.
     Paused,
     /// The route finishes the messages in flight and consumes no more.
     Draining,
@@ -97,6 +98,15 @@ pub(super) enum Of {
     Route,
 }
 
+/// The state of a source outside the broker.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum SourceState {
+    Starting,
+    Up,
+    /// The source has failed for this reason, and retries.
+    Down(String),
+}
+
 /// The state of one route, written by its task.
 pub(super) struct RouteStatus {
     pub(super) name: Arc<str>,
@@ -105,6 +115,7 @@ pub(super) struct RouteStatus {
     pub(super) rate_limiter: RateLimiter,
     pub(super) queues: Queues,
     state: Mutex<(State, Option<String>)>,
+    sources: Mutex<BTreeMap<&'static str, SourceState>>,
     /// Messages and bytes in flight, by their origin.
     in_flight: [(AtomicUsize, AtomicUsize); 2],
     /// Notified of each change of a route's state.
@@ -126,6 +137,7 @@ impl RouteStatus {
             queues: Queues::of(compiled),
             name,
             state: Mutex::new((State::Starting, None)),
+            sources: Mutex::default(),
             in_flight: Default::default(),
             stuck: watch::Sender::default(),
             retired: AtomicBool::new(false),
@@ -149,6 +161,27 @@ impl RouteStatus {
         }
         self.metrics.up.set(if matches!(state, State::Up | State::Draining) { 1.0 } else { 0.0 });
         changed
+    }
+
+    /// Sets the state of a source. Returns whether it has changed.
+    pub(super) fn set_source(&self, kind: &'static str, state: SourceState) -> bool {
+        let before = self.sources.lock().unwrap_or_else(PoisonError::into_inner).insert(kind, state.clone());
+        let changed = before != Some(state);
+        if changed {
+            self.changes.send_replace(());
+        }
+        changed
+    }
+
+    /// Returns the state of a route that consumes messages, as far as it depends on its sources.
+    fn state_of_sources(&self) -> (State, Option<String>) {
+        let sources = self.sources.lock().unwrap_or_else(PoisonError::into_inner);
+        let trouble = sources.iter().find_map(|(kind, state)| match state {
+            SourceState::Up => None,
+            SourceState::Starting => Some((State::Starting, None)),
+            SourceState::Down(reason) => Some((State::Paused, Some(format!("the source `{kind}` is down: {reason}")))),
+        });
+        trouble.unwrap_or((State::Up, None))
     }
 
     pub(super) fn set_in_flight(&self, of: Of, messages: usize, bytes: usize) {
@@ -208,7 +241,7 @@ impl RouteStatus {
         self.breakers.retire();
     }
 
-    fn is_retired(&self) -> bool {
+    pub(super) fn is_retired(&self) -> bool {
         self.retired.load(Ordering::Relaxed)
     }
 
@@ -231,9 +264,9 @@ impl RouteStatus {
         let breakers = self.breakers.report();
         let (state, reason) = match (state, stuck.0) {
             (State::Up | State::Draining, 1..) => (State::Paused, Some(stuck.1.clone())),
-            (State::Up, _) if !breakers.is_empty() => match self.breakers.stops() {
+            (State::Up, _) => match breakers.first().and_then(|_| self.breakers.stops()) {
                 Some(reason) => (State::Paused, Some(reason)),
-                None => (state, reason),
+                None => self.state_of_sources(),
             },
             _ => (state, reason),
         };

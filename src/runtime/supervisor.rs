@@ -21,6 +21,7 @@ use super::connections::Connections;
 use super::consumer;
 use super::declarations::Declarations;
 use super::deliveries::Returns;
+use super::drivers::Drivers;
 use super::intake::Bounds;
 use super::keys::Keys;
 use super::lost_timers::LostTimers;
@@ -34,7 +35,7 @@ use super::tap::Tap;
 use super::threads::Executors;
 
 /// The time after which a route counts as healthy, so that its next failure starts with the shortest delay.
-const WELL: Duration = Duration::from_secs(5);
+pub(super) const WELL: Duration = Duration::from_secs(5);
 
 /// The connection to the broker, with the signer of its messages.
 #[derive(Clone)]
@@ -54,7 +55,7 @@ impl Broker {
 pub(super) struct Shared {
     broker: Mutex<Broker>,
     /// The store for keys and records, if the bus has one.
-    store: Option<Arc<dyn Store>>,
+    pub(super) store: Option<Arc<dyn Store>>,
     connector: Arc<dyn Connector>,
     clock: SteadyClock,
     pub(super) settings: Settings,
@@ -104,6 +105,7 @@ pub(super) struct Route {
     pub(super) stop: CancellationToken,
     /// The previous version of the route, which must end before this one consumes.
     pub(super) before: Option<Arc<RouteStatus>>,
+    pub(super) drivers: Drivers,
 }
 
 /// Runs a route until it is stopped.
@@ -165,7 +167,7 @@ pub(super) async fn supervise(shared: Arc<Shared>, route: Route) {
 /// Runs a route on one session. Returns the number of messages that the broker keeps. Stopping the route is not an
 /// error.
 async fn attempt(shared: &Shared, route: &Route, last: &mut Option<Weak<dyn Session>>) -> Result<usize, EndpointError> {
-    let Route { compiled, status, stop, before } = route;
+    let Route { compiled, status, stop, before, drivers } = route;
     let Broker { adapter, signer } = shared.broker();
     let bytes = compiled.prefetch_bytes().unwrap_or(shared.settings.in_flight_bytes);
     let bounds = Bounds { messages: usize::from(compiled.prefetch()).max(1), bytes };
@@ -199,9 +201,18 @@ async fn attempt(shared: &Shared, route: &Route, last: &mut Option<Weak<dyn Sess
     let keys = Keys { store: shared.store.clone(), status: Arc::clone(status), stop: stop.clone() };
     let (compiled, status, stop) = (Arc::clone(compiled), Arc::clone(status), stop.clone());
     let (readers, tap) = (shared.readers.subscribe(), shared.tap.clone());
-    let connector = Arc::clone(&shared.connector);
-    let ports =
-        LivePorts { sink, caller: caller.clone(), connector, keys, signer, status: Arc::clone(&status), tap, readers };
+    let (connector, drivers) = (Arc::clone(&shared.connector), drivers.clone());
+    let ports = LivePorts {
+        sink,
+        caller: caller.clone(),
+        connector,
+        drivers,
+        keys,
+        signer,
+        status: Arc::clone(&status),
+        tap,
+        readers,
+    };
     let returns = Returns::of(&*compiled, &*session);
     let timers = shared.store.as_ref().and_then(|store| LostTimers::of(&compiled, store, shared.clock));
     let context = Arc::new(Context { compiled, session, ports, status, stop, returns, timers });

@@ -9,4 +9,5 @@ pub mod metrics;
 pub mod names;
 pub mod one_line;
 pub mod rate_limit;
+pub(crate) mod source;
 pub(crate) mod store;

@@ -84,6 +84,8 @@ pub const CALLER: &str = "caller";
 pub const STATUS: &str = "status";
 /// The kind of broker.
 pub const ADAPTER: &str = "adapter";
+/// The kind of a source, such as `file`.
+pub const SOURCE: &str = "source";
 
 metrics_table! {
     BUILD_INFO = "trunkline_build_info", Gauge, Count, [VERSION], "Always 1; the label has the version of the bus.";
@@ -120,6 +122,8 @@ metrics_table! {
     CALLS_PENDING = "trunkline_calls_pending", Gauge, Count, [ROUTE], "Requests that wait for their reply.";
     HTTP_REQUESTS = "trunkline_http_requests_total", Counter, Count, [ROUTE, CALLER, STATUS], "HTTP requests of callers, by route, caller and status code. The route is empty if there is nothing at the path.";
     HTTP_DURATION = "trunkline_http_duration_seconds", Histogram, Seconds, [ROUTE], "Time from the headers of an HTTP request to its response.";
+    SOURCE_UP = "trunkline_source_up", Gauge, Count, [ROUTE, SOURCE], "1 while a source such as `file` or `schedule` works or leaves the work to another instance, else 0.";
+    SOURCE_ITEMS = "trunkline_source_items_total", Counter, Count, [ROUTE, SOURCE, OUTCOME], "Items of a source, by outcome: `published` (a confirmed message), `rejected` (set aside, such as a file in `failed/`) or `skipped` (left out as the route says).";
     BREAKER_STATE = "trunkline_breaker_state", Gauge, Count, [ROUTE, ENDPOINT], "The circuit breaker of an endpoint: 0 closed, 1 half open (a few messages test it), 2 open (messages that need it wait).";
     LATE_ANSWERS = "trunkline_late_answers_total", Counter, Count, [ROUTE], "Replies without a waiting request: late, duplicate, canceled, or with an unknown or missing correlation id.";
     REPLIES_LOST = "trunkline_replies_lost_total", Counter, Count, [ROUTE, TYPE, KIND], "Replies that were not delivered, by type: `unroutable` (the reply queue is gone), `rejected` (the route may not reply to it), `participant` (the request has no reply_to), `nack` or `connection`.";
@@ -160,6 +164,8 @@ pub const LOG_FIELDS: &[(&str, &str)] = &[
     ("errors", "the number of errors in a project"),
     ("section", "a section of the settings"),
     ("endpoint", "a queue, or an exchange with its routing key, that a route sends to"),
+    ("source", "the kind of a source, such as `file`"),
+    ("item", "an item of a source, such as the name of a file or the time of a tick"),
     ("keys", "the number of keys in the store"),
     ("outcome", "the outcome of a message, with the values of the label in `trunkline_route_completed_total`"),
     ("omitted", "the number of similar lines that were omitted since the last one"),

@@ -15,6 +15,7 @@ use crate::endpoint::{BrokerAddress, Delivery, Tag};
 use crate::message::{Message, Text, Value};
 use crate::route::Outcome;
 use crate::route::Plan;
+use crate::route::notation::parse_rfc3339;
 use crate::route::state::conversation::space;
 
 use super::endpoints::{Endpoints, REPLY, Role};
@@ -180,7 +181,7 @@ impl Compiler<'_> {
 
     fn time(&mut self, written: Option<&Spanned<String>>) -> SystemTime {
         let Some(at) = written else { return SystemTime::UNIX_EPOCH };
-        let read = at.value.parse::<jiff::Timestamp>().ok().map(SystemTime::from);
+        let read = parse_rfc3339(&at.value);
         read.filter(|time| *time >= SystemTime::UNIX_EPOCH).unwrap_or_else(|| {
             let message = format!("`{}` is not a time since 1970", at.value);
             self.reader.error(codes::VALUE_INVALID, &at.span, message, "write it as `2026-01-31T12:00:00Z`");
@@ -257,6 +258,13 @@ impl Compiler<'_> {
             (Some(reply), None) => {
                 let template = self.reader.sent(&reply.value, &reply.span);
                 Act::Reply(Box::new(self.reader.message(&template, &reply.value)))
+            }
+            (None, Some(fail)) if role.is_outside() => {
+                if matches!(fail.value, Fail::Nack | Fail::Unroutable) {
+                    let message = format!("`{}` is outside the broker, so it cannot fail in this way", role.name);
+                    self.reader.error(codes::TEST_PARTICIPANT, &fail.span, message, "write `timeout` or `connection`");
+                }
+                Act::Fail(fail.value)
             }
             (None, Some(fail)) if fail.value == Fail::Timeout && !role.calls => {
                 let message = format!("`{}` is not called, so it cannot time out", role.name);

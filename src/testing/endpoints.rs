@@ -35,7 +35,16 @@ impl Role {
 
     /// Returns whether all its endpoints are operations of systems that speak HTTP.
     pub fn is_http(&self) -> bool {
-        !self.endpoints.is_empty() && self.endpoints.iter().all(|endpoint| endpoint.at_broker().is_none())
+        self.has_only(|endpoint| matches!(endpoint, Destination::Http { .. }))
+    }
+
+    /// Returns whether all its endpoints are outside the broker.
+    pub(crate) fn is_outside(&self) -> bool {
+        self.has_only(|endpoint| endpoint.at_broker().is_none())
+    }
+
+    fn has_only(&self, is_wanted: impl Fn(&Destination) -> bool) -> bool {
+        !self.endpoints.is_empty() && self.endpoints.iter().all(is_wanted)
     }
 }
 

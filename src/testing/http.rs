@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::endpoint::{Address, HttpRequest, Refusal, STATUS};
+use crate::endpoint::{Address, HttpRequest, OutsideRequest, Refusal, STATUS};
 use crate::message::{Failure, Field, Message, Text, Value, header_names as names};
 use crate::route::identity::caller;
 use crate::route::ports::Ports;
@@ -35,11 +35,15 @@ pub fn is_success(answer: &Message) -> bool {
 
 /// Returns the failure of a request without an answer.
 pub fn failure(fail: Fail, to: &HttpRequest, timeout: Duration) -> Failure {
-    let refusal = match fail {
-        Fail::Timeout => Refusal::not_answered(to, &format!("no answer within {timeout:?}")),
-        Fail::Nack | Fail::Unroutable | Fail::Connection => Refusal::not_sent(to, "the connection was refused"),
-    };
-    refusal.into()
+    refusal(fail, to, timeout).into()
+}
+
+/// Returns the reason why any system outside the broker has not answered.
+pub(super) fn refusal(fail: Fail, to: &dyn OutsideRequest, timeout: Duration) -> Refusal {
+    match fail {
+        Fail::Timeout => Refusal::unanswered(to, &format!("no answer within {timeout:?}")),
+        Fail::Nack | Fail::Unroutable | Fail::Connection => Refusal::unreached(to, "the connection was refused"),
+    }
 }
 
 /// Returns a request as its target receives it: with its own headers instead of those of the message.
@@ -56,11 +60,11 @@ pub fn line(to: &HttpRequest) -> String {
     format!("{} {}", to.method, to.path)
 }
 
-/// Returns the method and path of a request over HTTP; `None` for messages to the broker.
+/// Returns the method and path of a request over HTTP; `None` for other messages.
 pub fn line_of(to: &Address) -> Option<String> {
     match to {
         Address::Http(to) => Some(line(to)),
-        Address::Broker(_) => None,
+        Address::Broker(_) | Address::External(_) => None,
     }
 }
 

@@ -226,8 +226,12 @@ impl Judge<'_> {
         }
     }
 
-    /// Compares the method and path of a request over HTTP.
+    /// Compares the arguments of a request, or its method and path.
     fn request(&mut self, what: &str, expected: &Template, to: &Address) {
+        if let Some((arguments, span)) = &expected.arguments {
+            let found = if let Address::External(to) = to { &to.arguments } else { &Value::Null };
+            self.members(&format!("{what}.arguments"), arguments, span, found);
+        }
         let Some(Spanned { value: expected, span }) = &expected.request else { return };
         let found = http::line_of(to);
         if found.as_ref() != Some(expected) {
@@ -347,10 +351,13 @@ fn proposal(observed: &Observed, endpoints: &Endpoints, limits: &Limits) -> Vec<
     for (to, message) in &observed.seen.taken {
         let name = endpoints.at(to, None).map(|role| role.name.clone()).unwrap_or_default();
         let mut message = written(message, limits);
-        if let (Some(line), Value::Object(members)) = (http::line_of(to), &message) {
-            let line = (Text::borrowed("request"), Value::from(line.as_str()));
+        let request = match to {
+            Address::External(to) => Some((Text::borrowed("arguments"), to.arguments.clone())),
+            _ => http::line_of(to).map(|line| (Text::borrowed("request"), Value::from(line.as_str()))),
+        };
+        if let (Some(request), Value::Object(members)) = (request, &message) {
             message =
-                [line].into_iter().chain(members.iter().map(|(key, value)| (key.clone(), value.clone()))).collect();
+                [request].into_iter().chain(members.iter().map(|(key, value)| (key.clone(), value.clone()))).collect();
         }
         match sent.iter_mut().find(|(known, _)| *known == name) {
             Some((_, messages)) => messages.push(message),

@@ -70,6 +70,8 @@ pub struct Template {
     pub properties: Option<(Value, Range<usize>)>,
     /// The method and path of a request over HTTP.
     pub request: Option<Spanned<String>>,
+    /// The arguments of a request to another system, and their place.
+    pub arguments: Option<(Value, Range<usize>)>,
     /// The place of the message.
     pub span: Range<usize>,
 }
@@ -118,6 +120,10 @@ impl Reader<'_> {
             let message = "only the expectation of an HTTP target has a `request`".to_owned();
             self.error(codes::VALUE_INVALID, &request.span, message, "remove `request`");
         }
+        if let Some(arguments) = &written.arguments {
+            let message = "only the expectation of a target outside the broker has `arguments`".to_owned();
+            self.error(codes::VALUE_INVALID, &arguments.span, message, "remove `arguments`");
+        }
     }
 
     fn template(&mut self, written: &Written, span: &Range<usize>, compared: bool) -> Template {
@@ -160,7 +166,8 @@ impl Reader<'_> {
             }
         }
         let request = written.request.clone();
-        Template { body: bodies.into_iter().next(), headers, properties, request, span: span.clone() }
+        let arguments = written.arguments.as_ref().and_then(|arguments| self.members(arguments, "arguments"));
+        Template { body: bodies.into_iter().next(), headers, properties, request, arguments, span: span.clone() }
     }
 
     pub(super) fn members(&mut self, written: &Spanned<json::Json>, what: &str) -> Option<(Value, Range<usize>)> {

@@ -108,6 +108,10 @@ pub struct Message {
     /// In an expectation, the method and path that an HTTP target must receive, such as `POST /orders/17?lang=en`.
     #[serde(default)]
     pub request: Option<Spanned<String>>,
+    /// In an expectation, the arguments that another target outside the broker must receive, such as
+    /// `{ name: 17.xml }` for a file. Arguments that are not listed are not checked.
+    #[serde(default)]
+    pub arguments: Option<Spanned<Json>>,
 }
 
 /// The response of a participant to a message: it accepts the message, replies, or fails. In a list, each item is for
@@ -137,14 +141,14 @@ pub struct Answer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Fail {
-    /// No reply arrives. Only possible for calls and HTTP targets.
+    /// No reply arrives. Only possible for calls, and for targets outside the broker.
     Timeout,
     /// The broker refuses the message, for example because a queue is full.
     Nack,
     /// No queue is bound.
     Unroutable,
-    /// The connection to the broker is lost. The broker keeps the message and redelivers it. An HTTP target cannot be
-    /// reached.
+    /// The connection to the broker is lost. The broker keeps the message and redelivers it. A target outside the
+    /// broker cannot be reached.
     Connection,
 }
 

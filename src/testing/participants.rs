@@ -85,7 +85,7 @@ impl Participants {
 impl Participants {
     /// Whether a system outside the broker only has to accept the message, because no step calls it.
     fn is_sent_to(&self, to: &Address, step: Option<&str>) -> bool {
-        matches!(to, Address::Http(_)) && self.endpoints.at(to, step).is_some_and(|role| !role.calls)
+        to.outside().is_some() && self.endpoints.at(to, step).is_some_and(|role| !role.calls)
     }
 
     /// Records a message that a system outside the broker has accepted.
@@ -134,6 +134,9 @@ impl World for Participants {
                 self.recorder.requests(|| format!("{} from {}", http::line(to), to.target));
             }
         }
+        if let (Address::External(to), false) = (to, is_sent_to) {
+            self.recorder.requests(|| to.line());
+        }
         match self.next(to, step.as_deref(), &request) {
             Some(Act::Reply(answer)) => {
                 if is_sent_to && http::is_success(answer) {
@@ -163,6 +166,7 @@ fn failure(fail: Fail, to: &Address, timeout: Duration) -> Failure {
     let (exchange, routing_key) = match to {
         Address::Broker(to) => (to.exchange.to_string(), to.routing_key.to_string()),
         Address::Http(to) => return http::failure(fail, to, timeout),
+        Address::External(to) => return http::refusal(fail, &**to, timeout).into(),
     };
     match fail {
         Fail::Timeout => not_answered(timeout),

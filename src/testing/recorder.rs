@@ -30,7 +30,7 @@ pub enum Event {
     Begins(Text, Message),
     /// A step has evaluated an expression.
     Evaluates(String, Value),
-    /// A step has sent this request over HTTP.
+    /// A step has sent this request to a system outside the broker.
     Requests(String),
     /// A step has ended, with its message, its failure if it has failed, and its duration.
     Ends(Text, Message, Option<Failure>, Duration),
@@ -89,7 +89,7 @@ impl Recorder {
         self.state().hits.clone()
     }
 
-    /// Records a request over HTTP.
+    /// Records a request to a system outside the broker.
     pub fn requests(&self, request: impl FnOnce() -> String) {
         self.state().record(|| Event::Requests(request()));
     }

@@ -238,6 +238,7 @@ fn address(to: &Address) -> String {
             format!("exchange {exchange}, routing key {routing_key}")
         }
         Address::Http(request) => format!("{} {} {}", request.target, request.method, request.path),
+        Address::External(request) => request.line(),
     }
 }
 

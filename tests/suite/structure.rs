@@ -9,8 +9,11 @@ const LONGEST_FILE: usize = 500;
 /// Number of lines from which a file may mix two topics.
 const LONG_FILE: usize = 400;
 
-/// Rooms of `src/route/` that use each other: a pattern compiles its own settings, which can contain steps.
-const TOGETHER: [&str; 3] = ["pattern", "model", "compile"];
+/// Rooms of `src/route/` that use each other: kinds and patterns compile their own settings, which can contain steps.
+const TOGETHER: [&str; 4] = ["kind", "pattern", "model", "compile"];
+
+/// A released path that re-exports names from a module below it.
+const RELEASED_PATH: &str = "pub use crate::route::kind::{SourceKind, TargetKind, WithEndpoint, with_endpoint};";
 
 /// Words that make a sentence hard to read if it starts with them.
 const HARD_STARTS: [&str; 6] = ["What", "Who", "Whose", "Which", "Whoever", "Whatever"];
@@ -135,7 +138,7 @@ pub(crate) fn code_below(place: &str) -> String {
 
 /// Returns every name that follows a prefix such as `crate::`, with its line number.
 fn uses<'s>(source: &'s Source, prefix: &'s str) -> impl Iterator<Item = (usize, &'s str)> {
-    code(source).flat_map(move |(number, line)| {
+    code(source).filter(|(_, line)| *line != RELEASED_PATH).flat_map(move |(number, line)| {
         line.split(prefix).skip(1).map(move |after| {
             let end = after.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(after.len());
             (number, &after[..end])
@@ -204,7 +207,8 @@ fn the_runtime_knows_no_adapter_and_no_adapter_the_runtime() {
     for source in without_tests(sources()).iter().filter(|source| source.folder == "src") {
         let refused: &[&str] = match source.module() {
             "adapter" => &["runtime", "ops", "route"],
-            "runtime" => &["adapter"],
+            "connector" => &["runtime", "ops"],
+            "runtime" => &["adapter", "connector"],
             _ => &[],
         };
         for (line, name) in uses(source, "crate::").filter(|(_, name)| refused.contains(name)) {

@@ -64,7 +64,7 @@ fn standard_coding(coding: &str) -> Option<Text> {
 
 /// Converts a `Retry-After` with a date to seconds.
 fn seconds(retry_after: &str) -> String {
-    let date = jiff::fmt::rfc2822::parse(retry_after).map(|date| SystemTime::from(date.timestamp()));
+    let date = jiff::fmt::rfc2822::parse(retry_after).and_then(|date| SystemTime::try_from(date.timestamp()));
     match date {
         Ok(date) => date.duration_since(SystemTime::now()).unwrap_or_default().as_secs().to_string(),
         Err(_) => retry_after.to_owned(),

@@ -4,6 +4,7 @@
 mod at_start;
 mod finding;
 mod limits;
+mod links;
 mod managed;
 mod objects;
 mod permissions;
@@ -92,7 +93,8 @@ pub(super) fn run(dir: &Path, asked: &Options<'_>) -> Exit {
         let http = &project.settings.http;
         let of_targets = targets::of_targets(dir, http, &Wanted::of(&project.plans)).await;
         let of_store = store::of_store(dir, &project.settings, &mut report.not_looked_at).await;
-        report.findings.splice(0..0, of_store.into_iter().chain(of_targets));
+        let of_links = links::of_links(dir, &project).await;
+        report.findings.splice(0..0, of_store.into_iter().chain(of_targets).chain(of_links));
         Ok::<_, Error>(report)
     };
     match broker_session::at_broker(look) {

@@ -14,7 +14,7 @@ use super::finding::Finding;
 use super::wanted::Wanted;
 
 /// Number of targets that are checked at the same time.
-const AT_ONCE: usize = 16;
+pub(super) const AT_ONCE: usize = 16;
 
 /// Connects to all targets, and logs in where a target needs a token.
 pub(super) async fn of_targets(dir: &Path, http: &Http, wanted: &Wanted<'_>) -> Vec<Finding> {

@@ -58,6 +58,7 @@ impl<'a> Wanted<'a> {
 
     /// Returns whether the bus consumes from a queue.
     pub(super) fn is_source(&self, queue: &str) -> bool {
-        self.plans.iter().any(|plan| plan.queue() == queue)
+        let locks = |plan: &Plan| plan.sources().iter().any(|source| source.lock.as_deref() == Some(queue));
+        self.plans.iter().any(|plan| plan.queue() == queue || locks(plan))
     }
 }

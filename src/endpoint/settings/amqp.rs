@@ -19,7 +19,7 @@ pub struct AmqpSource {
     /// The name of the queue. Its dead letters go to `<queue>.dlq`.
     pub queue: Spanned<String>,
     /// The maximum number of unacknowledged messages, from 1 to 1000. If omitted, it is 250, or 50 with `ordered_by`.
-    /// With `ordered: true`, it is always 1.
+    /// For batches of CSV rows, it is 4. With `ordered: true`, it is always 1.
     #[serde(default)]
     pub prefetch: Option<Spanned<u16>>,
     /// The maximum size of all unacknowledged bodies together, such as `8MiB`. If omitted, it is `in_flight.bytes` of

@@ -1,4 +1,4 @@
-//! The kinds of endpoints. A new kind needs a variant, and a line in each function of its list.
+//! An endpoint in a route file: a map with the name of its kind as the key.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -9,8 +9,6 @@ use serde::de::{IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use crate::diagnostic::yaml::Spanned;
-
-use super::{AmqpSource, AmqpTarget, HttpSource, HttpTarget};
 
 /// A list of kinds of endpoints.
 pub trait Kind: Sized {
@@ -25,70 +23,6 @@ pub trait Kind: Sized {
 
     /// Returns the name and the JSON Schema of the settings for each kind.
     fn schemas(generator: &mut SchemaGenerator) -> Vec<(&'static str, Schema)>;
-}
-
-/// The place from which a route gets its messages.
-#[derive(Clone, Debug)]
-pub enum SourceKind {
-    /// A queue.
-    Amqp(AmqpSource),
-    /// A path on which callers reach the queue of the route.
-    Http(HttpSource),
-}
-
-impl Kind for SourceKind {
-    const NAMES: &'static [&'static str] = &["amqp", "http"];
-    const COMBINES: bool = true;
-
-    fn read<'de, M: MapAccess<'de>>(name: &str, map: &mut M) -> Result<Option<Self>, M::Error> {
-        Ok(Some(match name {
-            "amqp" => Self::Amqp(map.next_value()?),
-            "http" => Self::Http(map.next_value()?),
-            _ => return Ok(None),
-        }))
-    }
-
-    fn schemas(generator: &mut SchemaGenerator) -> Vec<(&'static str, Schema)> {
-        vec![
-            ("amqp", described::<AmqpSource>(generator, "The queue that the route consumes.")),
-            ("http", described::<HttpSource>(generator, "A path on which callers reach the queue over HTTP.")),
-        ]
-    }
-}
-
-/// The place to which a step sends a message.
-#[derive(Clone, Debug)]
-pub enum TargetKind {
-    /// An exchange or a queue.
-    Amqp(AmqpTarget),
-    /// An operation of a system that speaks HTTP.
-    Http(Box<HttpTarget>),
-}
-
-impl Kind for TargetKind {
-    const NAMES: &'static [&'static str] = &["amqp", "http"];
-    const COMBINES: bool = false;
-
-    fn read<'de, M: MapAccess<'de>>(name: &str, map: &mut M) -> Result<Option<Self>, M::Error> {
-        Ok(Some(match name {
-            "amqp" => Self::Amqp(map.next_value()?),
-            "http" => Self::Http(map.next_value()?),
-            _ => return Ok(None),
-        }))
-    }
-
-    fn schemas(generator: &mut SchemaGenerator) -> Vec<(&'static str, Schema)> {
-        vec![
-            ("amqp", described::<AmqpTarget>(generator, "An exchange with a routing key, or a queue.")),
-            ("http", described::<HttpTarget>(generator, "An operation of a system that speaks HTTP.")),
-        ]
-    }
-}
-
-fn described<T: JsonSchema>(generator: &mut SchemaGenerator, description: &str) -> Schema {
-    let mut schema = generator.subschema_for::<T>();
-    schema.insert("description".to_owned(), description.into());
-    schema
 }
 
 /// An endpoint: a map with its kind as the key. Other keys are kept, so that the compiler can report them.
@@ -165,39 +99,4 @@ impl<K: Kind> JsonSchema for Endpoint<K> {
             "additionalProperties": false,
         })
     }
-}
-
-/// A map with an endpoint and other settings, such as `{ amqp: …, timeout: 3s }`.
-pub trait WithEndpoint: Default {
-    /// A description of the map, for errors.
-    const EXPECTED: &'static str;
-
-    /// Returns the endpoint.
-    fn endpoint(&mut self) -> &mut Endpoint<TargetKind>;
-
-    /// Reads the setting `name`. Returns `false` and reads nothing if there is no such setting.
-    fn read<'de, M: MapAccess<'de>>(&mut self, name: &str, map: &mut M) -> Result<bool, M::Error>;
-}
-
-/// Reads a map with an endpoint and other settings.
-pub fn with_endpoint<'de, D: Deserializer<'de>, T: WithEndpoint>(deserializer: D) -> Result<T, D::Error> {
-    struct Keys<T>(PhantomData<T>);
-    impl<'de, T: WithEndpoint> Visitor<'de> for Keys<T> {
-        type Value = T;
-
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str(T::EXPECTED)
-        }
-
-        fn visit_map<M: MapAccess<'de>>(self, mut map: M) -> Result<T, M::Error> {
-            let mut read = T::default();
-            while let Some(key) = map.next_key::<Spanned<String>>()? {
-                if !read.read(&key.value, &mut map)? {
-                    read.endpoint().read(key, &mut map)?;
-                }
-            }
-            Ok(read)
-        }
-    }
-    deserializer.deserialize_map(Keys(PhantomData))
 }

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 pub use amqp::{AmqpBinding, AmqpSource, AmqpTarget, ExchangeKind, HeaderValue, Matching};
 pub use http::{AcceptedCallers, BodyForm, FixedResponse, GraphQl, HttpSource, HttpTarget, Method, Soap, SoapVersion};
-pub use kinds::{Endpoint, Kind, SourceKind, TargetKind, WithEndpoint, with_endpoint};
+pub use kinds::{Endpoint, Kind};
+
+pub use crate::route::kind::{SourceKind, TargetKind, WithEndpoint, with_endpoint};
 
 /// Parses a duration such as `250ms`, `5s` or `2m`: digits and one of the units `ms`, `s`, `m` and `h`.
 pub fn parse_duration(text: &str) -> Option<Duration> {

@@ -71,6 +71,14 @@ pub(crate) fn http_coding(message: &Message) -> Option<&'static str> {
     is_compressed(message).then(|| if message.body.starts_with(b"\x1f\x8b") { "gzip" } else { "deflate" })
 }
 
+/// Returns a body without its compression, for a receiver that gets no labels.
+pub(crate) fn uncompressed(message: &Message, limits: &Limits) -> Result<Bytes, Failure> {
+    if is_compressed(message) {
+        return Ok(plain(message, limits, Stage::Process)?.0.into_owned().into());
+    }
+    Ok(message.body.clone())
+}
+
 /// Returns a body without its compression, and the charset that its labels name.
 fn plain<'m>(message: &'m Message, limits: &Limits, stage: Stage) -> Result<(Cow<'m, [u8]>, Option<Charset>), Failure> {
     let unreadable = |reason| Failure { stage, ..Failure::permanent(Kind::ContentType, reason) };

@@ -4,25 +4,22 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use crate::diagnostic::yaml::Spanned;
-use crate::diagnostic::{codes, did_you_mean};
+use crate::diagnostic::{Diagnostic, codes, did_you_mean};
 use crate::endpoint::BrokerAddress;
 use crate::endpoint::SHORT_STRING;
 use crate::endpoint::declaration::Declaration;
 use crate::endpoint::found::SINGLE_ACTIVE_CONSUMER;
-use crate::endpoint::settings::{
-    AmqpBinding, AmqpSource, AmqpTarget, Endpoint, ExchangeKind, Kind, Matching, SourceKind, TargetKind,
-};
+use crate::endpoint::settings::{AmqpBinding, AmqpSource, AmqpTarget, Endpoint, ExchangeKind, Kind, Matching};
 use crate::endpoint::topology::{Binding, Exchange, MAX_LENGTH_BYTES, Owner, Queue};
 use crate::message::{Field, Text};
+use crate::route::engine::external::ExternalTarget;
 use crate::route::engine::target::Target;
-use crate::route::model::Route;
+use crate::route::kind::{TargetKind, WrittenTarget};
 use crate::route::plan::dead_letter_queue;
-use crate::route::plan::door::Door;
 use crate::route::plan::durability::Durability;
 use crate::transform::Wanted;
 
-use super::stateful::Senders;
-use super::{Compiler, backticks, order};
+use super::{Compiler, backticks};
 
 /// The number of times that a message can return to its queue, before the broker moves it to the dead-letter queue.
 const DELIVERY_LIMIT: i64 = 50;
@@ -40,32 +37,8 @@ pub(super) fn quorum(delivery_limit: i64, bytes: usize) -> BTreeMap<Text, Field>
 }
 
 impl Compiler<'_> {
-    /// Compiles the source: the queue, and the HTTP entrance in front of it. Without `amqp`, the queue has the name of the
-    /// route.
-    pub(super) fn source(&mut self, name: &str, route: &Route) -> Option<(AmqpSource, Option<Door>)> {
-        let (from, span) = (&route.from.value, &route.from.span);
-        let kinds: Vec<&SourceKind> = self.kinds(from, &[], span).collect();
-        let http = kinds.iter().find_map(|kind| if let SourceKind::Http(http) = kind { Some(http) } else { None });
-        let amqp = kinds.iter().find_map(|kind| if let SourceKind::Amqp(amqp) = kind { Some(amqp) } else { None });
-        let source = match (amqp, http) {
-            (Some(amqp), _) => amqp.clone(),
-            (None, Some(http)) => {
-                AmqpSource::named(Spanned { value: name.replace('/', "."), span: http.path.span.clone() })
-            }
-            (None, None) => return None,
-        };
-        self.queue(&source, order::is_wanted(route));
-        let door = match http {
-            Some(http) => Some(self.door(http, route)?),
-            None => None,
-        };
-        let callers = door.as_ref().and_then(|door| door.callers.as_ref()).map_or(0, Vec::len);
-        self.stateful.senders = Senders { callers, at_broker: amqp.is_some() };
-        Some((source, door))
-    }
-
     /// Declares the queue of the route, its dead-letter queue and its bindings.
-    fn queue(&mut self, source: &AmqpSource, ordered: bool) {
+    pub(super) fn queue(&mut self, source: &AmqpSource, ordered: bool) {
         self.queue_name(&source.queue);
         if let Some(prefetch) = source.prefetch.as_ref().filter(|prefetch| !(1..=1000).contains(&prefetch.value)) {
             let message = format!("a prefetch of {} is out of range", prefetch.value);
@@ -234,6 +207,38 @@ impl Compiler<'_> {
         match self.kinds(endpoint, options, span).next()? {
             TargetKind::Amqp(amqp) => self.amqp_target(amqp, span),
             TargetKind::Http(http) => self.http_target(http, span),
+            TargetKind::External(WrittenTarget { kind, keys }) => {
+                let target = ExternalTarget::new(kind, keys.compile(self)?);
+                self.repeats(target.keys.is_repeatable(), span);
+                Some(Target::External(target))
+            }
+        }
+    }
+
+    /// Does the same for a step that needs a reply.
+    pub(crate) fn called_target(
+        &mut self,
+        endpoint: &Endpoint<TargetKind>,
+        options: &[&'static str],
+        span: &Range<usize>,
+    ) -> Option<Target> {
+        let target = self.target(endpoint, options, span)?;
+        if let Target::External(ExternalTarget { operation, keys }) = &target
+            && !keys.replies()
+        {
+            let message = format!("the endpoint `{}` sends no reply", operation.system.kind);
+            self.error(codes::STEP_SHAPE, span, message, "send the message with `to`");
+        }
+        Some(target)
+    }
+
+    /// Warns if nothing prevents the repetition of a request that is not repeatable.
+    pub(super) fn repeats(&mut self, is_repeatable: bool, span: &Range<usize>) {
+        if !is_repeatable && !self.library.store {
+            let message = "the bus has no store, so a crash can repeat this request";
+            let hint =
+                "add `store` to `trunkline.yaml`, or write `repeatable: true` if a repeated request does no harm";
+            self.report(Diagnostic::warning(codes::HTTP_REPEATED, self.file, span.clone(), message).hint(hint));
         }
     }
 

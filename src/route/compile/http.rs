@@ -6,7 +6,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::diagnostic::yaml::Spanned;
-use crate::diagnostic::{Diagnostic, codes, did_you_mean};
+use crate::diagnostic::{codes, did_you_mean};
 use crate::endpoint::settings::{BodyForm, HttpTarget, SoapVersion};
 use crate::format::soap;
 use crate::message::Text;
@@ -36,14 +36,7 @@ impl Compiler<'_> {
         }
         let by_nature = http.graphql.as_ref().map_or(method.is_idempotent(), |graphql| is_query(&graphql.query.value));
         let is_repeatable = http.repeatable.unwrap_or(by_nature) || http.idempotency_header.is_some();
-        if !is_repeatable && !self.library.store {
-            let message = "the bus has no store, so a crash can repeat this request";
-            let hint =
-                "add `store` to `trunkline.yaml`, or write `repeatable: true` if a repeated request does no harm";
-            self.report(
-                Diagnostic::warning(codes::HTTP_REPEATED, self.file, http.path.span.clone(), message).hint(hint),
-            );
-        }
+        self.repeats(is_repeatable, &http.path.span);
         Some(Target::Http(Arc::new(Operation {
             target: Text::from(http.target.value.as_str()),
             name: Text::from(format!("{} {}", method.name(), http.path.value)),

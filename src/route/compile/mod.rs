@@ -6,9 +6,11 @@ pub mod document_flow;
 mod endpoint;
 mod http;
 mod order;
+mod plan;
 mod reply;
 mod retry;
 mod set;
+mod source;
 mod stateful;
 mod sub_route;
 pub mod timeout;
@@ -24,7 +26,6 @@ use crate::diagnostic::yaml::{self, Spanned};
 use crate::diagnostic::{Diagnostic, SourceFile, codes, did_you_mean};
 use crate::endpoint::topology::{QueueSizes, Topology};
 use crate::message::{Limits, Text};
-use crate::route::engine::profile::Profile;
 use crate::route::plan::durability::Durability;
 use crate::transform::{Documents, Entrance, Transform, Transforms, Use, Wanted};
 
@@ -36,8 +37,7 @@ use super::engine::expression::Expression;
 use super::engine::sequence::{Placed, Sequence};
 use super::model::{Route, Step, Steps};
 use super::pattern::NAMES;
-use super::plan::breaker;
-use super::plan::{Plan, Version};
+use super::plan::Plan;
 use crate::endpoint::SHORT_STRING;
 use document_flow::DocumentFlow;
 use sub_route::Within;
@@ -167,94 +167,15 @@ impl Compiler<'_> {
         self.diagnostics.push(diagnostic);
     }
 
-    fn error(&mut self, code: &'static str, span: &Range<usize>, message: impl Into<String>, hint: impl Into<String>) {
+    /// Adds an error in the current file.
+    pub(crate) fn error(
+        &mut self,
+        code: &'static str,
+        span: &Range<usize>,
+        message: impl Into<String>,
+        hint: impl Into<String>,
+    ) {
         self.report(Diagnostic::error(code, self.file, span.clone(), message).hint(hint));
-    }
-
-    fn route(&mut self, name: &str, route: &Route) -> Option<Plan> {
-        let source = self.source(name, route);
-        self.waits.ordered = order::is_wanted(route);
-        let accepts = match &route.accepts {
-            Some(reference) => self.contract(reference).map(Some),
-            None => Some(None),
-        };
-        self.flow = accepts.clone().map_or_else(DocumentFlow::default, DocumentFlow::of);
-        let order = self.order(route);
-        let steps = self.sequence(&route.steps, "");
-        let ends = self.stops.drain(..).chain([self.flow.clone()]).collect();
-        self.flow.join(ends);
-        let reply = self.reply(route);
-        let reads = route.accepts.is_some() || matches!(reply, Some(Some(_)));
-        if route.steps.is_empty() && route.reply.is_none() {
-            let message = "the route does nothing with its messages";
-            self.error(codes::ROUTE_EMPTY, &route.from.span, message, "add `steps`, such as `- to: { amqp: { … } }`");
-        } else if !self.sends && route.reply.is_none() {
-            let message = "the route sends nothing: its messages end here";
-            let diagnostic = Diagnostic::warning(codes::ROUTE_EMPTY, self.file, route.from.span.clone(), message);
-            self.report(diagnostic.hint("add a `to`, a `call` or a `reply`"));
-        }
-        let endpoints = breaker::endpoints(&steps);
-        let breaker = self.breaker(route);
-        let retries = self.retries(route, breaker.as_ref().filter(|_| !endpoints.is_empty()));
-        let (source, door) = source?;
-        let source = &source;
-        // Without a reply, the caller does not wait for the steps.
-        if let Some(door) = door.as_ref().filter(|_| route.reply.is_some()) {
-            self.fits_door(door, &retries);
-        }
-        let (prefetch, prefetch_bytes) = (self.prefetch(route, source), self.prefetch_bytes(source));
-        if order::is_wanted(route) {
-            self.fits_in_place(route, &retries);
-        } else {
-            let delays = self.waits.delays.clone();
-            self.wait_queues(&source.queue.value, retries.delayed.iter().chain(&delays).chain(&retries.pause));
-        }
-        let has_timers = !self.timers.is_empty();
-        let internal = self.internal_queue(source);
-        self.fits_pace(prefetch);
-        let (error_form, reply_addresses) = (self.error_form(route), self.reply_addresses(route));
-        let error_type = self.error_type(route);
-        let limits = self.library.limits.clone();
-        Some(Plan {
-            profile: Profile {
-                name: name.to_owned(),
-                queue: Text::from(source.queue.value.as_str()),
-                internal,
-                accepts: accepts?,
-                limits: limits.clone(),
-                replies: route.reply.is_some(),
-                reply_addresses: reply_addresses.clone(),
-                divides: self.divides,
-            },
-            description: route.description.clone(),
-            file: self.file.clone(),
-            queue_span: source.queue.span.clone(),
-            prefetch,
-            prefetch_bytes,
-            order: order?,
-            door,
-            own_retries: std::mem::take(&mut self.own_retries),
-            reads_body: reads || steps.all().iter().any(|placed| placed.step.reads_body()),
-            reads_envelope: steps.all().iter().flat_map(|placed| placed.step.targets()).any(|to| to.reads_envelope()),
-            uses: std::mem::take(&mut self.uses),
-            entrances: std::mem::take(&mut self.entrances),
-            // Timers and groups of a step skip the steps before it.
-            needed: if has_timers || route.reply.is_some() { Vec::new() } else { breaker::needed(&steps) },
-            endpoints,
-            steps,
-            reply,
-            error_form: error_form?,
-            error_type,
-            breaker,
-            retries,
-            topology: std::mem::take(&mut self.topology),
-            durability: std::mem::take(&mut self.durability),
-            version: Version {
-                files: std::mem::take(&mut self.files).into_values().collect(),
-                limits,
-                reply_addresses,
-            },
-        })
     }
 
     /// Resolves a contract.

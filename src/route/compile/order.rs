@@ -5,9 +5,12 @@ use std::time::Duration;
 use crate::diagnostic::codes;
 use crate::diagnostic::yaml::Spanned;
 use crate::endpoint::settings::{AmqpSource, parse_size};
+use crate::route::engine::sequence::Sequence;
 use crate::route::model::Route;
 use crate::route::notation::spell;
+use crate::route::plan::batcher::row_reader;
 use crate::route::plan::order::Order;
+use crate::route::plan::source::ExternalSource;
 use crate::route::recovery::retry::RetrySchedule;
 use crate::transform::Wanted;
 
@@ -15,21 +18,30 @@ use super::{Compiler, DEFAULT_PREFETCH};
 
 /// The default prefetch of a route with `ordered_by`.
 const KEYED_PREFETCH: u16 = 50;
+/// The default prefetch of a route that gets batches of rows. All rows of a batch are in memory until they are confirmed.
+const BATCH_PREFETCH: u16 = 4;
 /// Half of RabbitMQ's `consumer_timeout`, after which the broker requeues an unacknowledged message. The other half is
 /// for the attempts.
 const LONGEST_SCHEDULE: Duration = Duration::from_secs(15 * 60);
 
-/// Whether a route keeps any order.
-pub(super) fn is_wanted(route: &Route) -> bool {
-    route.ordered.as_ref().is_some_and(|ordered| ordered.value) || route.ordered_by.is_some()
-}
-
 impl Compiler<'_> {
+    /// Decides whether the route keeps any order. A sequential source makes it strict.
+    pub(super) fn keeps_order<'s>(&mut self, route: &Route, mut sources: impl Iterator<Item = &'s ExternalSource>) {
+        let sequential = sources.find(|source| source.feed.is_sequential());
+        let is_ordered = route.ordered.as_ref().is_some_and(|ordered| ordered.value);
+        self.waits.ordered = is_ordered || route.ordered_by.is_some() || sequential.is_some();
+        let other = route.ordered.as_ref().filter(|_| !is_ordered).map(|ordered| &ordered.span);
+        if let (Some(source), Some(span)) = (sequential, other.or(route.ordered_by.as_ref().map(|key| &key.span))) {
+            let message = format!("the source `{}` runs the route for one message at a time", source.kind);
+            self.error(codes::VALUE_INVALID, span, message, "remove this key, or let the runs overlap");
+        }
+    }
+
     pub(super) fn order(&mut self, route: &Route) -> Option<Order> {
         let strict = route.ordered.as_ref().filter(|ordered| ordered.value);
         match (strict, &route.ordered_by) {
-            (None, None) => Some(Order::None),
-            (Some(_), None) => Some(Order::Strict),
+            (_, None) if self.waits.ordered => Some(Order::Strict),
+            (_, None) => Some(Order::None),
             (strict, Some(key)) => {
                 if strict.is_some() {
                     let message = "`ordered` and `ordered_by` exclude each other";
@@ -46,8 +58,16 @@ impl Compiler<'_> {
     }
 
     /// Returns the maximum number of unacknowledged messages.
-    pub(super) fn prefetch(&mut self, route: &Route, source: &AmqpSource) -> u16 {
-        let strict = route.ordered.as_ref().is_some_and(|ordered| ordered.value);
+    pub(super) fn prefetch(
+        &mut self,
+        route: &Route,
+        source: &AmqpSource,
+        external: &[ExternalSource],
+        steps: &Sequence,
+    ) -> u16 {
+        let is_written = route.ordered.as_ref().is_some_and(|ordered| ordered.value);
+        let strict = is_written || (self.waits.ordered && route.ordered_by.is_none());
+        let has_batches = external.iter().any(|source| source.feed.has_batches()) && row_reader(steps).is_some();
         match &source.prefetch {
             Some(written) if strict && written.value != 1 => {
                 let message = "a route with `ordered: true` has only one message in flight";
@@ -56,6 +76,7 @@ impl Compiler<'_> {
             }
             Some(written) => written.value,
             None if strict => 1,
+            None if has_batches => BATCH_PREFETCH,
             None if route.ordered_by.is_some() => KEYED_PREFETCH,
             None => DEFAULT_PREFETCH,
         }

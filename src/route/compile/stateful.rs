@@ -24,6 +24,10 @@ pub(super) struct Stateful {
     /// Whether the current step is inside another step.
     pub(super) nested: bool,
     pub(super) senders: Senders,
+    /// Whether a source only triggers the route.
+    pub(super) is_triggered: bool,
+    /// Whether a step saves the state after the sends.
+    pub(super) has_cursor: bool,
     loads: bool,
     gathers: bool,
 }
@@ -95,6 +99,16 @@ impl Compiler<'_> {
         if !self.stateful.loads {
             let hint = "put `state: { load: chat, key: .session }` before it";
             self.error(codes::STEP_SHAPE, span, "there is no loaded state to save", hint);
+        }
+    }
+
+    /// Registers the time at which a step saves the state. Warns if a poll could lose items.
+    pub(crate) fn times_save(&mut self, after_send: Option<bool>, span: &Range<usize>) {
+        self.stateful.has_cursor |= after_send == Some(true);
+        if after_send.is_none() && self.stateful.is_triggered {
+            let message = "the state is saved before anything is sent, so a cursor would pass items whose send fails";
+            let hint = "add `after_send: true` for a cursor, or else `after_send: false`";
+            self.report(Diagnostic::warning(codes::CURSOR_EARLY, self.file, span.clone(), message).hint(hint));
         }
     }
 

@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use crate::message::{Field, Message, Text, header_names as names};
-use crate::route::notation::rfc3339;
+use crate::route::notation::{parse_rfc3339, rfc3339};
 
 /// Notes on a request until when its caller waits for the reply.
 pub(crate) fn set(request: &mut Message, now: SystemTime, timeout: Duration) {
@@ -22,5 +22,5 @@ pub(crate) fn has_passed(request: &Message, now: SystemTime) -> bool {
         return false;
     }
     let deadline = headers.get(names::DEADLINE).and_then(Field::as_str);
-    deadline.and_then(|text| text.parse::<jiff::Timestamp>().ok()).is_some_and(|end| SystemTime::from(end) < now)
+    deadline.and_then(parse_rfc3339).is_some_and(|end| end < now)
 }

@@ -3,6 +3,7 @@
 pub mod deadline;
 pub mod entry;
 pub mod expression;
+pub mod external;
 pub mod http;
 pub mod immediate_retry;
 pub mod inbound;

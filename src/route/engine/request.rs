@@ -71,8 +71,8 @@ impl Request {
     /// There is no reply, or it reports an error.
     pub(crate) async fn send(self, ports: &dyn Ports, limits: &Limits) -> Result<Message, Failure> {
         self.effects.add();
-        let answered = match (&self.to, &self.once) {
-            (Address::Http(to), Some(once)) => Box::pin(self.send_once(to, once, ports, limits)).await,
+        let answered = match (self.to.outside(), &self.once) {
+            (Some(to), Some(once)) => Box::pin(self.send_once(to, once, ports, limits)).await,
             _ => self.exchange(ports, limits).await,
         };
         let only_reads = matches!(&self.to, Address::Http(to) if to.is_repeatable && to.method == Method::Get.name());
@@ -83,6 +83,9 @@ impl Request {
     }
 
     async fn exchange(&self, ports: &dyn Ports, limits: &Limits) -> Result<Message, Failed> {
+        if let Address::External(_) = &self.to {
+            return self.call(&self.to, self.message.clone(), ports).await;
+        }
         let (Some(operation), Address::Http(first)) = (&self.operation, &self.to) else {
             let mut message = self.message.clone();
             // Many participants copy the headers of a request, and their reply would then look like an error.

@@ -1,6 +1,7 @@
 //! The run of one message through a route.
 
 mod copied_header;
+mod cursor;
 mod document;
 pub mod parts;
 mod place;
@@ -64,6 +65,8 @@ pub struct Run<'a> {
     /// The delays that the message has waited for.
     waited: Vec<Text>,
     conversation: Option<Box<Conversation>>,
+    /// Whether the state is saved after the sends.
+    has_cursor: bool,
     /// Requests to send after the message has been sent.
     later: Vec<Refresh>,
     /// Headers and properties that steps have set, if the route replies.
@@ -121,6 +124,7 @@ impl<'a> Run<'a> {
             whole: None,
             waited,
             conversation: None,
+            has_cursor: false,
             later: Vec::new(),
             written: None,
             reply: None,

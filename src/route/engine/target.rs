@@ -4,10 +4,11 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::endpoint::{Address, BrokerAddress, SHORT_STRING};
+use crate::endpoint::{Address, BrokerAddress, ExternalOperation, SHORT_STRING};
 use crate::message::{Failure, Kind, Message, Text, Value};
 
 use super::expression::Expression;
+use super::external::ExternalTarget;
 use super::http::Operation;
 use super::request::Request;
 use super::run::Run;
@@ -29,6 +30,8 @@ pub enum Target {
     },
     /// An operation of a system that speaks HTTP.
     Http(Arc<Operation>),
+    /// An operation of any other system.
+    External(ExternalTarget),
 }
 
 impl Target {
@@ -44,6 +47,7 @@ impl Target {
                 other => Err(wrong(other.type_name())),
             },
             Self::Http(operation) => operation.address(run),
+            Self::External(target) => target.address(run),
         }
     }
 
@@ -67,18 +71,14 @@ impl Target {
         id: &Text,
         timeout: Duration,
     ) -> Result<Request, Failure> {
-        let operation = match self {
-            Self::Http(operation) => Some(Arc::clone(operation)),
-            Self::Fixed(_) | Self::Computed { .. } => None,
-        };
-        if let Some(operation) = &operation {
-            message = operation.request(run, message)?;
+        let mut operation = None;
+        match self {
+            Self::Fixed(_) | Self::Computed { .. } => {}
+            Self::Http(http) => message = operation.insert(Arc::clone(http)).request(run, message)?,
+            Self::External(target) => message = target.keys.request(run, message)?,
         }
         message.properties.message_id = Some(run.outgoing_id(id, operation.as_deref()));
-        let once = match &to {
-            Address::Http(to) => run.once(id, to),
-            Address::Broker(_) => None,
-        };
+        let once = to.outside().and_then(|to| run.once(id, to));
         let (asker, effects) = (run.identity(), run.progress().effects());
         Ok(Request { to, message, timeout, asker, operation, once, effects, known: None })
     }
@@ -87,7 +87,7 @@ impl Target {
     pub(crate) fn send(&self, run: &mut Run<'_>, before: &[Self]) -> Result<(), Failure> {
         match self.address(run)? {
             Address::Broker(address) => run.send(address),
-            to @ Address::Http(_) => {
+            to => {
                 // One step can list the same operation several times, with different values.
                 let name = self.to_string();
                 let id = match before.iter().filter(|other| other.to_string() == name).count() {
@@ -107,7 +107,16 @@ impl Target {
 
     /// Whether a request is repeated if its outcome is unknown.
     pub(crate) fn is_repeatable(&self) -> bool {
-        !matches!(self, Self::Http(operation) if !operation.is_repeatable)
+        match self {
+            Self::Fixed(_) | Self::Computed { .. } => true,
+            Self::Http(operation) => operation.is_repeatable,
+            Self::External(target) => target.keys.is_repeatable(),
+        }
+    }
+
+    /// Whether the target is an exchange or a queue.
+    pub(crate) fn is_at_broker(&self) -> bool {
+        matches!(self, Self::Fixed(_) | Self::Computed { .. })
     }
 
     /// Whether the ids of requests depend on headers or on the routing key of the message.
@@ -138,6 +147,7 @@ impl fmt::Display for Target {
                 false => write!(f, "exchange {exchange}, the routing key from {}", routing_key.source()),
             },
             Self::Http(operation) => write!(f, "{} {}", operation.target, operation.name),
+            Self::External(target) => write!(f, "{}, {}", target.operation, target.keys.describe()),
         }
     }
 }
@@ -159,6 +169,8 @@ pub enum Destination {
         /// The operation as the route names it, such as `POST /orders/{id}`.
         operation: Text,
     },
+    /// An operation of any other system.
+    External(ExternalOperation),
 }
 
 impl Destination {
@@ -172,6 +184,7 @@ impl Destination {
             Target::Http(operation) => {
                 Self::Http { target: operation.target.clone(), operation: operation.name.clone() }
             }
+            Target::External(target) => Self::External(target.operation.clone()),
         }
     }
 
@@ -179,7 +192,7 @@ impl Destination {
     pub fn at_broker(&self) -> Option<(&Text, Option<&Text>)> {
         match self {
             Self::Broker { exchange, routing_key } => Some((exchange, routing_key.as_ref())),
-            Self::Http { .. } => None,
+            Self::Http { .. } | Self::External(_) => None,
         }
     }
 
@@ -195,6 +208,7 @@ impl Destination {
                 *exchange == to.exchange && routing_key.as_ref().is_none_or(|key| *key == to.routing_key)
             }
             (Self::Http { target, operation }, Address::Http(to)) => (target, operation) == (&to.target, &to.operation),
+            (Self::External(operation), Address::External(to)) => *operation == to.operation,
             _ => false,
         }
     }
@@ -217,6 +231,7 @@ impl fmt::Display for Destination {
                 (exchange, Some(key)) => write!(f, "{exchange}/{key}"),
             },
             Self::Http { target, operation } => write!(f, "{target} {operation}"),
+            Self::External(operation) => operation.fmt(f),
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::contract::Contract;
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{Diagnostic, codes};
 use crate::endpoint::BoxFuture;
-use crate::endpoint::settings::{Endpoint, TargetKind, WithEndpoint, with_endpoint};
+use crate::endpoint::settings::Endpoint;
 use crate::endpoint::store::Name;
 use crate::message::{Failure, Message, Text, Value};
 use crate::redaction;
@@ -23,6 +23,7 @@ use crate::route::engine::request::Request;
 use crate::route::engine::run::Run;
 use crate::route::engine::step::{Description, Flow, Step};
 use crate::route::engine::target::{Destination, Target};
+use crate::route::kind::{TargetKind, WithEndpoint, with_endpoint};
 use crate::route::state::answer_cache::Stale;
 use crate::route::state::claim_check;
 use crate::transform::Documents;
@@ -151,7 +152,7 @@ impl Call {
 impl Pattern for Call {
     fn compile(&self, place: &Place<'_>, compiler: &mut Compiler<'_>) -> Option<Box<dyn Step>> {
         compiler.sends = true;
-        let target = compiler.target(&self.endpoint, &OPTIONS, &place.span);
+        let target = compiler.called_target(&self.endpoint, &OPTIONS, &place.span);
         let timeout = timeout(self.timeout.as_ref(), compiler);
         compiler.waits.call(timeout.unwrap_or_default(), target.as_ref().is_none_or(Target::is_repeatable));
         let request = self.request(compiler);

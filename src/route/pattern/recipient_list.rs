@@ -8,7 +8,7 @@ use serde::Deserialize;
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{Diagnostic, codes};
 use crate::endpoint::BoxFuture;
-use crate::endpoint::settings::{Endpoint, TargetKind};
+use crate::endpoint::settings::Endpoint;
 use crate::message::{Failure, Kind, Text, Value};
 use crate::route::compile::{Compiler, Place};
 use crate::route::engine::expression::Expression;
@@ -17,6 +17,7 @@ use crate::route::engine::run::parts::{How, OnFailure};
 use crate::route::engine::sequence::Sequence;
 use crate::route::engine::step::{Description, Flow, Step};
 use crate::route::engine::target::Target;
+use crate::route::kind::TargetKind;
 use crate::transform::Wanted;
 
 use super::Pattern;

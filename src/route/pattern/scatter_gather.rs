@@ -14,7 +14,7 @@ use crate::contract::Contract;
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{Diagnostic, codes};
 use crate::endpoint::BoxFuture;
-use crate::endpoint::settings::{Endpoint, TargetKind, WithEndpoint, with_endpoint};
+use crate::endpoint::settings::Endpoint;
 use crate::message::{Author, Class, Failure, Kind, Message, Stage, Text, Value};
 use crate::route::compile::timeout::timeout;
 use crate::route::compile::{Compiler, Place};
@@ -22,6 +22,7 @@ use crate::route::engine::expression::Expression;
 use crate::route::engine::run::Run;
 use crate::route::engine::step::{Description, Flow, Step};
 use crate::route::engine::target::{Destination, Target};
+use crate::route::kind::{TargetKind, WithEndpoint, with_endpoint};
 use crate::route::ports::Handler;
 use crate::transform::Documents;
 
@@ -185,7 +186,7 @@ impl ScatterGather {
     }
 
     fn asked(asked: &Spanned<Asked>, compiler: &mut Compiler<'_>) -> Option<(Target, Option<Arc<Contract>>)> {
-        let target = compiler.target(&asked.value.endpoint, &["accepts"], &asked.span);
+        let target = compiler.called_target(&asked.value.endpoint, &["accepts"], &asked.span);
         let accepts = named(asked.value.accepts.as_ref(), compiler);
         Some((target?, accepts?))
     }

@@ -15,7 +15,7 @@ use crate::route::compile::{Compiler, Place};
 use crate::route::engine::expression::Expression;
 use crate::route::engine::run::Run;
 use crate::route::engine::step::{Description, Flow, Step};
-use crate::route::state::conversation::space;
+use crate::route::state::conversation::{self, space};
 use crate::transform::Wanted;
 
 use super::Pattern;
@@ -29,7 +29,8 @@ use super::idempotent::key;
 ///
 /// `state: { save: "$state | .asked += 1", keep: 24h }` replaces the loaded state. The new state is saved durably after
 /// the last step, before anything is sent. If another message has saved the state since this message loaded it, this
-/// message is retried from the beginning with the new state.
+/// message is retried from the beginning with the new state. With `after_send: true`, the state is saved only after all
+/// sends are confirmed.
 ///
 /// A message that is redelivered after it has saved the state does not save it again. It sees the state from before it
 /// saved, unless other messages have saved the state since then.
@@ -54,6 +55,10 @@ pub struct State {
     /// `8760h`; `24h` if omitted. Only with `save`.
     #[serde(default)]
     pub keep: Option<Spanned<String>>,
+    /// Whether the state is saved only after all sends are confirmed, as the cursor of a poll must be; `false` if
+    /// omitted. Each attempt then sends all parts of the message. Only with `save`.
+    #[serde(default)]
+    pub after_send: Option<bool>,
 }
 
 #[derive(Debug)]
@@ -68,13 +73,14 @@ struct Save {
     value: Expression,
     keep: Duration,
     keep_text: String,
+    is_after_send: bool,
 }
 
 impl Pattern for State {
     fn compile(&self, place: &Place<'_>, compiler: &mut Compiler<'_>) -> Option<Box<dyn Step>> {
         compiler.stores(&place.span);
         match (&self.load, &self.key, &self.save, &self.keep) {
-            (Some(name), Some(by), None, None) => {
+            (Some(name), Some(by), None, None) if self.after_send.is_none() => {
                 compiler.loads_state(&place.span);
                 let named = named(name, compiler);
                 let key = compiler.expression_of_document(by, Wanted::Key("key"))?;
@@ -83,10 +89,12 @@ impl Pattern for State {
             }
             (None, None, Some(value), keep) => {
                 compiler.saves_state(&place.span);
+                compiler.times_save(self.after_send, &place.span);
                 let (value, keep_for) =
                     (compiler.expression_of_document(value, Wanted::Anything), compiler.keep(keep.as_ref()));
                 let keep_text = keep.as_ref().map_or_else(|| "24h".to_owned(), |written| written.value.clone());
-                Some(Box::new(Save { value: value?, keep: keep_for?, keep_text }))
+                let is_after_send = self.after_send.unwrap_or_default();
+                Some(Box::new(Save { value: value?, keep: keep_for?, keep_text, is_after_send }))
             }
             _ => {
                 let message = "`state` needs either `load` and `key`, or `save`";
@@ -132,7 +140,7 @@ impl Save {
         let value: Value = self.value.one(run)?;
         let written = json::write(&value, run.limits());
         let text = written.map_err(|violation| Failure::permanent(Kind::Limit, format!("the state: {violation}")))?;
-        run.save_conversation(text, self.keep)?;
+        run.save_conversation(conversation::Save { text, keep: self.keep, is_after_send: self.is_after_send })?;
         Ok(Flow::Continue)
     }
 }
@@ -144,6 +152,7 @@ impl Step for Save {
 
     fn describe(&self) -> Description<'_> {
         let (value, keep) = (self.value.source(), &self.keep_text);
-        Description::line(format!("save {value} as the state for {keep}, before anything is sent"))
+        let time = if self.is_after_send { "after all sends are confirmed" } else { "before anything is sent" };
+        Description::line(format!("save {value} as the state for {keep}, {time}"))
     }
 }

@@ -9,12 +9,13 @@ use serde::{Deserialize, Deserializer};
 
 use crate::diagnostic::{Diagnostic, codes};
 use crate::endpoint::BoxFuture;
-use crate::endpoint::settings::{Endpoint, TargetKind};
+use crate::endpoint::settings::Endpoint;
 use crate::message::Failure;
 use crate::route::compile::{Compiler, Place};
 use crate::route::engine::run::Run;
 use crate::route::engine::step::{Description, Flow, Step};
 use crate::route::engine::target::{Destination, Target};
+use crate::route::kind::TargetKind;
 
 use super::Pattern;
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::format::csv::{self, Batches, Labels, Reader};
 use crate::message::{Failure, Limits, Message, Stage};
 use crate::route::body::table;
+use crate::route::engine::sequence::Sequence;
 use crate::route::recovery::remaining_parts::MOST_PARTS;
 
 use super::Plan;
@@ -40,11 +41,15 @@ pub(crate) enum BatchError {
     Invalid(Failure),
 }
 
+/// Returns the reader of the first step that uses the body, if it reads CSV and lets each row fail separately.
+pub(crate) fn row_reader(steps: &Sequence) -> Option<&Arc<Reader>> {
+    steps.iter().find(|placed| !NEUTRAL.contains(&placed.pattern))?.step.row_reader()
+}
+
 impl Plan {
-    /// Returns a batcher if the first step that uses the body reads CSV, and lets each row fail separately.
+    /// Returns a batcher if the route has a [`row_reader`].
     pub(crate) fn batcher(&self) -> Option<Batcher> {
-        let first = self.steps.iter().find(|placed| !NEUTRAL.contains(&placed.pattern))?;
-        Some(Batcher { reader: Arc::clone(first.step.row_reader()?), limits: self.limits().clone() })
+        Some(Batcher { reader: Arc::clone(row_reader(&self.steps)?), limits: self.limits().clone() })
     }
 }
 

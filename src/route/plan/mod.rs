@@ -8,6 +8,7 @@ pub(crate) mod durability;
 pub mod error_form;
 pub mod order;
 mod process;
+pub(crate) mod source;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -33,6 +34,7 @@ use durability::Durability;
 use error_form::ErrorForm;
 use order::Order;
 pub use process::Processed;
+use source::ExternalSource;
 
 /// A compiled route, for the runtime, `check` and `explain`.
 pub struct Plan {
@@ -45,6 +47,7 @@ pub struct Plan {
     pub(crate) prefetch_bytes: Option<usize>,
     pub(crate) order: Order,
     pub(crate) door: Option<Door>,
+    pub(crate) sources: Vec<ExternalSource>,
     pub(crate) steps: Sequence,
     pub(crate) reply: Option<Option<Arc<Contract>>>,
     pub(crate) error_form: Option<ErrorForm>,
@@ -66,6 +69,8 @@ pub struct Plan {
     pub(crate) reads_body: bool,
     /// Whether the ids of requests depend on headers or on the routing key of the message.
     pub(crate) reads_envelope: bool,
+    /// Whether a step saves the state after the sends.
+    pub(crate) has_cursor: bool,
     pub(crate) version: Version,
 }
 

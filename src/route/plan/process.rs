@@ -73,6 +73,9 @@ impl Plan {
         let entry = Entry::of(delivery, self.name(), self.queue());
         let mut run = Run::begin(&self.profile, delivery, progress, ports)?;
         run.observe(observer);
+        if self.has_cursor {
+            run.follow_cursor();
+        }
         run.check_remaining(&self.steps)?;
         if entry.is_none() {
             if self.reads_body && claim_check::claimed(&run.message().headers).is_some() {
@@ -106,13 +109,18 @@ impl Plan {
             }
         };
         let (claimed, later) = (run.take_claimed(), run.take_later());
-        if let Some(conversation) = run.take_conversation() {
+        let mut conversation = run.take_conversation();
+        if let Some(conversation) = conversation.take_if(|conversation| !conversation.saves_after_send()) {
             // A message that must wait for an endpoint saves only after that, because others may save in the meantime.
             run.may_send()?;
             progress.effects().add();
             Box::pin(conversation.save(ports)).await?;
         }
         run.publish().await?;
+        if let Some(cursor) = conversation {
+            progress.effects().add();
+            Box::pin(cursor.save(ports)).await?;
+        }
         for claimed in claimed {
             Box::pin(claimed.complete()).await?;
         }
@@ -165,6 +173,7 @@ impl Plan {
             let mut result = self.run(marked.as_deref().unwrap_or(delivery), progress, ports, observer).await;
             if let Err(failure) = &mut result {
                 match &failure.left {
+                    _ if self.has_cursor => failure.left = None,
                     Some(left) => {
                         mark(&mut marked.get_or_insert_with(|| Box::new(delivery.clone())).message.headers, left)
                     }

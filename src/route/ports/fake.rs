@@ -141,7 +141,7 @@ impl Fake {
     pub fn called(&self) -> Vec<(BrokerAddress, Message)> {
         let at_broker = |(to, message): &(Address, Message)| match to {
             Address::Broker(to) => Some((to.clone(), message.clone())),
-            Address::Http(_) => None,
+            Address::Http(_) | Address::External(_) => None,
         };
         self.state().called.iter().filter_map(at_broker).collect()
     }
@@ -149,7 +149,7 @@ impl Fake {
     /// Returns the HTTP requests, in order.
     pub fn requested(&self) -> Vec<(Arc<HttpRequest>, Message)> {
         let over_http = |(to, message): &(Address, Message)| match to {
-            Address::Broker(_) => None,
+            Address::Broker(_) | Address::External(_) => None,
             Address::Http(to) => Some((Arc::clone(to), message.clone())),
         };
         self.state().called.iter().filter_map(over_http).collect()
@@ -182,6 +182,7 @@ impl Ports for Fake {
         let name = match to {
             Address::Broker(to) => &to.routing_key,
             Address::Http(to) => &to.operation,
+            Address::External(to) => &to.operation.system.name,
         };
         let refused = self.state().refused.contains(name);
         refused.then(|| Failure::unavailable(Stage::Process, Kind::Timeout, format!("`{name}` fails")))

@@ -11,7 +11,7 @@ use bytes::Bytes;
 
 use crate::endpoint::{BrokerAddress, Delivery};
 use crate::message::{Failure, Field, Headers, Kind, Message, Text, header_names as names};
-use crate::route::notation::{rfc3339, shorten, spell};
+use crate::route::notation::{parse_rfc3339, rfc3339, shorten, spell};
 use crate::route::recovery::dead_letter::PastFailure;
 
 use super::completed_waits;
@@ -109,11 +109,11 @@ pub(crate) fn resume(mut delivery: Delivery, route: &str) -> (Delivery, RetrySta
     let mut tried = RetryState::default();
     if let Some(waits) = number(headers, names::WAITS) {
         let past = text(headers, names::PAST).and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default();
-        let expires_at = text(headers, names::EXPIRES_AT).and_then(|text| text.parse::<jiff::Timestamp>().ok());
+        let expires_at = text(headers, names::EXPIRES_AT).and_then(|text| parse_rfc3339(&text));
         tried = RetryState {
             waits,
             attempts: number(headers, names::ATTEMPTS).unwrap_or(waits),
-            expires_at: expires_at.map(SystemTime::from),
+            expires_at,
             past,
             answers: None,
         };

@@ -4,7 +4,7 @@ use std::time::SystemTime;
 
 use crate::endpoint::Delivery;
 use crate::message::{Field, header_names as names};
-use crate::route::notation::millis;
+use crate::route::notation::{millis, parse_rfc3339};
 
 use super::progress::{IdFormat, Progress};
 
@@ -22,11 +22,11 @@ impl Returned {
         let text = |name| delivery.message.headers.get(name).and_then(Field::as_str);
         // The original exchange is a control header, so the message has a signature, or counts as forged.
         text(names::ROUTE).filter(|of| *of == route).and(text(names::EXCHANGE))?;
-        let failed_at = text(names::FAILED_AT).and_then(|time| time.parse::<jiff::Timestamp>().ok());
+        let failed_at = text(names::FAILED_AT).and_then(parse_rfc3339);
         Some(Self {
             id_format: text(names::ID_FORMAT).map_or(IdFormat::Plain, |_| IdFormat::WithEnvelope),
             // A letter that a route sends back has no time. No operator has looked at it.
-            replay: failed_at.map(SystemTime::from).filter(|_| text(names::WAITS).is_none()),
+            replay: failed_at.filter(|_| text(names::WAITS).is_none()),
         })
     }
 

@@ -32,7 +32,15 @@ pub struct Conversation {
     seen: Value,
     /// Identifies the saving message by its route, id and body, because publishers reuse ids.
     who: Value,
-    save: Option<(Vec<u8>, Duration)>,
+    save: Option<Save>,
+}
+
+/// A new value of a state.
+pub(crate) struct Save {
+    pub(crate) text: Vec<u8>,
+    pub(crate) keep: Duration,
+    /// Whether it is saved only after all sends are confirmed.
+    pub(crate) is_after_send: bool,
 }
 
 impl Conversation {
@@ -68,13 +76,18 @@ impl Conversation {
     }
 
     /// Sets the value that is saved after the last step.
-    pub fn set(&mut self, text: Vec<u8>, keep: Duration) {
-        self.save = Some((text, keep));
+    pub(crate) fn set(&mut self, save: Save) {
+        self.save = Some(save);
+    }
+
+    /// Whether the new value must wait for the confirms of all sends.
+    pub(crate) fn saves_after_send(&self) -> bool {
+        self.save.as_ref().is_some_and(|save| save.is_after_send)
     }
 
     /// Saves the new value, if there is one. It is durable when this resolves.
     pub async fn save(self, ports: &dyn Ports) -> Result<(), Failure> {
-        let Some((text, keep)) = self.save else { return Ok(()) };
+        let Some(Save { text, keep, .. }) = self.save else { return Ok(()) };
         if self.by.contains(&self.who) {
             return Ok(());
         }

@@ -8,7 +8,7 @@ use crate::endpoint::Delivery;
 use crate::endpoint::store::Name;
 use crate::message::{Class, Failure, Kind, Limits, Stage};
 use crate::route::ports::fake::Fake;
-use crate::route::state::conversation::Conversation;
+use crate::route::state::conversation::{Conversation, Save};
 
 use super::{delivery, plan, process};
 
@@ -98,7 +98,7 @@ fn of_two_that_have_loaded_the_same_one_saves() {
         let loaded = Conversation::load(&ports, name.clone(), plan.name(), id, &delivery.message, &limits);
         let loaded = loaded.now_or_never().expect("fakes never wait");
         let mut loaded = loaded.expect("no failure");
-        loaded.set(id.as_bytes().into(), Duration::from_secs(60));
+        loaded.set(Save { text: id.as_bytes().into(), keep: Duration::from_secs(60), is_after_send: false });
         loaded
     };
     let save = |loaded: Conversation| loaded.save(&ports).now_or_never().expect("fakes never wait");

@@ -111,8 +111,8 @@ impl Writer<'_> {
                 let answers: Vec<&Arc<Contract>> = answer.into_iter().collect();
                 let words = format!("Replies to the step {} of the route {}.", placed.id, plan.name());
                 let mut reply = self.reply(&format!("{id} answers"), &words, &answers);
-                if let (Destination::Http { .. }, Some(reply)) = (&talk.to, reply.as_object_mut()) {
-                    // An answer over HTTP needs no address.
+                if let (None, Some(reply)) = (talk.to.at_broker(), reply.as_object_mut()) {
+                    // Only a reply through the broker has an address.
                     reply.remove("address");
                 }
                 operation.insert("reply".to_owned(), reply);
@@ -144,7 +144,11 @@ impl Writer<'_> {
     fn endpoint(&mut self, endpoint: &Destination, contracts: &[&Arc<Contract>]) -> (Value, Value) {
         let Some((exchange, key)) = endpoint.at_broker() else {
             let title = endpoint.to_string();
-            let channel = json!({ "address": null, "title": title, "description": "An operation over HTTP." });
+            let words = match endpoint {
+                Destination::Http { .. } => "An operation over HTTP.",
+                _ => "A target outside the broker.",
+            };
+            let channel = json!({ "address": null, "title": title, "description": words });
             return self.channel(&title, &title, channel, contracts);
         };
         match key {

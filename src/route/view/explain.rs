@@ -40,6 +40,11 @@ fn flow(out: &mut String, plan: &Plan) -> fmt::Result {
     if let Some(door) = plan.door() {
         entrance(out, plan, door)?;
     }
+    for source in plan.sources() {
+        writeln!(out, "  {source}")?;
+        source.feed.details().iter().try_for_each(|line| writeln!(out, "   |   {line}"))?;
+        writeln!(out, "   v")?;
+    }
     match plan.order() {
         Order::None => writeln!(out, "  from queue {}, at most {} messages at a time", plan.queue(), plan.prefetch())?,
         Order::Strict => writeln!(out, "  from queue {}, strictly in order, one message at a time", plan.queue())?,

@@ -109,6 +109,7 @@ async fn one_route_that_is_refused_does_not_hold_up_the_others() {
         Executors::here(),
         compiled_routes,
         Connections::to_broker(Arc::new(broker.client()), None),
+        Default::default(),
         Settings::default(),
     );
     until("one is up, one refused", || {

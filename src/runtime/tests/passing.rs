@@ -52,6 +52,7 @@ async fn a_flooded_route_leaves_others_their_turn() {
             Executors::in_turns(),
             compiled_routes,
             Connections::to_broker(Arc::new(broker.client()), None),
+            Default::default(),
             Settings::default(),
         );
         until("the other route is done", || broker.depth("other") == Some(0) && broker.unsettled("other") == 0).await;

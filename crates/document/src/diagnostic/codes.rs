@@ -48,7 +48,7 @@ codes! {
     CONTRACT_MISMATCH = "TL405", "A step expects a different contract than that of the documents that reach it.";
     REPLY_MISPLACED = "TL406", "The route cannot send the reply.";
     ROUTE_EMPTY = "TL407", "A route does nothing with its messages.";
-    ROUTE_SOURCE_SHARED = "TL408", "Two routes consume from the same queue.";
+    ROUTE_SOURCE_SHARED = "TL408", "Two routes consume from the same queue, or take the same items from a source.";
     ENDPOINT_UNKNOWN = "TL409", "Trunkline has no endpoint with this name.";
     UNUSED = "TL410", "A definition is never used.";
     STORE_MISSING = "TL411", "A step needs a store, but the settings define none.";
@@ -58,8 +58,9 @@ codes! {
     HTTP_UNKNOWN = "TL415", "The settings have no HTTP listener, caller or target with this name.";
     HTTP_PATH_SHARED = "TL416", "Two routes have the same HTTP method and path.";
     HTTP_TIMEOUT = "TL417", "An HTTP caller can stop waiting before the route is done.";
-    HTTP_REPEATED = "TL418", "A crash can repeat an HTTP request that must not be repeated.";
+    HTTP_REPEATED = "TL418", "A crash can repeat a request that must not be repeated.";
     HTTP_CALLER_REFUSED = "TL419", "A route cannot identify one of its callers. `run` starts and refuses that caller.";
+    CURSOR_EARLY = "TL420", "A scheduled route saves its state before its sends are confirmed.";
     // 5xx: settings
     SECRET_UNRESOLVED = "TL501", "A secret cannot be resolved.";
     SETTING_INVALID = "TL502", "A setting is not valid.";

@@ -39,7 +39,7 @@ impl Unit {
         match self {
             Self::Seconds => text.parse().ok().map(Duration::from_secs),
             Self::Milliseconds => text.parse().ok().map(Duration::from_millis),
-            Self::Iso => SystemTime::from(text.parse::<jiff::Timestamp>().ok()?).duration_since(UNIX_EPOCH).ok(),
+            Self::Iso => text.parse::<jiff::Timestamp>().ok()?.as_duration().try_into().ok(),
         }
     }
 

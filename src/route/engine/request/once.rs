@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow::{self, Break, Continue};
 
-use crate::endpoint::{HttpRequest, Refusal};
+use crate::endpoint::{Address, OutsideRequest, Refusal};
 use crate::message::{Author, Class, Failure, Kind, Limits, Message, Stage};
 use crate::route::identity::Fingerprint;
 use crate::route::notation::{as_millis, millis};
@@ -28,16 +28,16 @@ impl Request {
     /// Sends the request unless it has been sent before.
     pub(super) async fn send_once(
         &self,
-        to: &HttpRequest,
+        to: &dyn OutsideRequest,
         once: &Once,
         ports: &dyn Ports,
         limits: &Limits,
     ) -> Result<Message, Failed> {
-        let note = Note::new(ports, &self.fingerprint(to), &once.cause);
+        let note = Note::new(ports, &self.fingerprint(), &once.cause);
         let unsent = |failure| Failed { failure, effect: Effect::None };
         if once.is_redelivered && note.has_lookalike().await? {
             let reason = "the redelivered message has no `message_id`, and an equal one has sent this request";
-            return Err(Failure::from(Refusal::not_answered(to, reason)).into());
+            return Err(Failure::from(Refusal::unanswered(to, reason)).into());
         }
         let mut is_noted = note.begin().await.map_err(unsent)?;
         for _ in 0..ATTEMPTS {
@@ -63,16 +63,23 @@ impl Request {
         answered
     }
 
-    fn fingerprint(&self, to: &HttpRequest) -> Fingerprint {
-        let headers = to.headers.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-        Fingerprint::new(&to.method, &format!("{} {}", to.target, to.path), headers, &self.message.body)
+    fn fingerprint(&self) -> Fingerprint {
+        let body = &self.message.body;
+        match &self.to {
+            Address::Http(to) => {
+                let headers = to.headers.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+                Fingerprint::new(&to.method, &format!("{} {}", to.target, to.path), headers, body)
+            }
+            Address::External(to) => Fingerprint::new("", &to.line(), [], body),
+            Address::Broker(_) => Fingerprint::new("", &self.to.to_string(), [], body),
+        }
     }
 
     /// Returns the outcome that an earlier attempt implies, or continues if the request may be sent.
     fn after(
         &self,
         earlier: &Earlier,
-        to: &HttpRequest,
+        to: &dyn OutsideRequest,
         once: &Once,
         ports: &dyn Ports,
         limits: &Limits,
@@ -97,23 +104,26 @@ impl Request {
             _ if is_overridden => Continue(()),
             Some(Err(failure)) => Break(Err(failure)),
             None if is_running => Break(Err(concurrent(to))),
-            None => Break(Err(Refusal::not_answered(to, "an earlier attempt ended before it came").into())),
+            None => Break(Err(Refusal::unanswered(to, "an earlier attempt ended before it came").into())),
         }
     }
 }
 
-fn concurrent(to: &HttpRequest) -> Failure {
+fn concurrent(to: &dyn OutsideRequest) -> Failure {
+    let to = to.operation();
     let reason = format!("`{to}` may have been processed: another message with the same id sends it right now");
     Failure::new(Class::Transient, Stage::Process, Kind::Unknown, reason)
 }
 
-fn changed(to: &HttpRequest) -> Failure {
+fn changed(to: &dyn OutsideRequest) -> Failure {
+    let to = to.operation();
     let reason =
         format!("an earlier attempt has sent `{to}` with another path. Replay the message to continue with its answer");
     Failure::permanent(Kind::Unknown, reason)
 }
 
-fn ownerless(to: &HttpRequest) -> Failure {
+fn ownerless(to: &dyn OutsideRequest) -> Failure {
+    let to = to.operation();
     let reason = format!("an earlier version has sent `{to}` for this key, and its answer may belong to another user");
     Failure { author: Author::Sender, ..Failure::permanent(Kind::State, reason) }
 }

@@ -97,6 +97,7 @@ impl<'a> Run<'a> {
             whole: self.whole.clone(),
             waited: self.waited.clone(),
             conversation: None,
+            has_cursor: self.has_cursor,
             later: Vec::new(),
             written: self.written.clone(),
             reply: None,

@@ -24,7 +24,7 @@ impl<'a> Run<'a> {
     /// Returns the id of a request from this step to one of its participants.
     pub(crate) fn request_id(&self, asked: &str) -> Text {
         let step = self.step.as_deref().unwrap_or_default();
-        let place = format!("{step}\n{:?}\n{asked}", self.rounds);
+        let place = format!("{step}\n{:?}\n{asked}{}", self.rounds, self.content_digest().unwrap_or_default());
         self.progress.request_id(self.original(), self.route(), &place)
     }
 

@@ -1,7 +1,7 @@
 //! The identity of the requests that a run sends. It depends only on the original message, so it is the same in every
 //! attempt.
 
-use crate::endpoint::HttpRequest;
+use crate::endpoint::OutsideRequest;
 use crate::format::json;
 use crate::message::{Field, Headers, Message, Text, header_names as names};
 use crate::route::engine::http::Operation;
@@ -40,11 +40,10 @@ impl Run<'_> {
     }
 
     /// Returns the facts that prevent a repetition of a request; `None` if it does no harm, or if there is no store.
-    pub(crate) fn once(&self, id: &Text, to: &HttpRequest) -> Option<Box<Once>> {
-        if to.is_repeatable || !self.ports.has_store() {
+    pub(crate) fn once(&self, id: &Text, to: &dyn OutsideRequest) -> Option<Box<Once>> {
+        if to.is_repeatable() || !self.ports.has_store() {
             return None;
         }
-        let path = to.path.as_str().split('?').next().unwrap_or_default();
         let (stamp, envelope) = (self.stamp(), self.envelope());
         let is_confidential = stamp.as_ref().is_some_and(|stamp| stamp.shares_id);
         let cause = Cause {
@@ -52,7 +51,7 @@ impl Run<'_> {
             scope: stamp.and_then(|stamp| stamp.scope),
             lookalike: self.lookalike(&envelope),
             envelope,
-            resource: digest_of([to.target.as_str(), to.method.as_str(), path]),
+            resource: digest_of(to.resource()),
             replay: self.progress.replay(),
         };
         Some(Box::new(Once { cause, is_redelivered: self.delivery.redelivered, is_confidential }))

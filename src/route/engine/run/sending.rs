@@ -115,6 +115,7 @@ impl Run<'_> {
     pub fn send(&mut self, to: BrokerAddress) {
         let mut message = self.message.clone();
         restore_claims(self.original(), &to, &mut message);
+        self.identify_by_content(&mut message);
         self.push(Outgoing::Broker(to, message));
     }
 

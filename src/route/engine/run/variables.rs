@@ -1,13 +1,12 @@
 //! The global variables of mappings and expressions for the current message.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use crate::endpoint::store::Name;
 use crate::message::{Failure, Headers, Kind, Value};
 use crate::route::engine::variables;
 use crate::route::identity::caller;
-use crate::route::state::conversation::Conversation;
+use crate::route::state::conversation::{Conversation, Save};
 use crate::transform::{Embedded, Uses, Variables};
 
 use super::Run;
@@ -64,11 +63,11 @@ impl Run<'_> {
 
     /// Saves a new value of the loaded state after the last step. Fails if nothing was loaded, because the `load` is in
     /// a branch that did not run.
-    pub(crate) fn save_conversation(&mut self, text: Vec<u8>, keep: Duration) -> Result<(), Failure> {
+    pub(crate) fn save_conversation(&mut self, save: Save) -> Result<(), Failure> {
         let Some(conversation) = &mut self.conversation else {
             return Err(Failure::permanent(Kind::State, "nothing to save: no state was loaded for this message"));
         };
-        conversation.set(text, keep);
+        conversation.set(save);
         Ok(())
     }
 

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
 
+use crate::route::engine::target::Destination;
 use crate::route::notation::spell;
 use crate::route::plan::Plan;
 use crate::route::plan::order::Order;
@@ -44,12 +45,13 @@ impl Bus<'_> {
             self.route(out, plan)?;
         }
         if endpoints > 0 {
-            let has_http = self.plans.iter().flat_map(|plan| plan.endpoints()).any(|to| to.at_broker().is_none());
+            let all = || self.plans.iter().flat_map(|plan| plan.endpoints());
+            let has_http = all().any(|to| matches!(to, Destination::Http { .. }));
             let http = if has_http { "; or an HTTP target with its operation" } else { "" };
-            writeln!(
-                out,
-                "\nEndpoints (a queue, or an exchange with its routing key, unless the message determines it{http})"
-            )?;
+            let has_other = all().any(|to| matches!(to, Destination::External(_)));
+            let other = if has_other { "; or another kind of target with its name" } else { "" };
+            let broker = "a queue, or an exchange with its routing key, unless the message determines it";
+            writeln!(out, "\nEndpoints ({broker}{http}{other})")?;
             self.endpoints().try_for_each(|endpoint| self.endpoint(out, endpoint))?;
         }
         if !contracts.is_empty() {
@@ -106,6 +108,11 @@ impl Bus<'_> {
         for (plan, door) in self.plans.iter().filter_map(|plan| Some((plan, plan.door()?))) {
             let callers = door.accepted().join(", ");
             writeln!(out, "  {} over HTTP to {door}, from {callers}, for route {}", accepted(plan), plan.name())?;
+        }
+        for plan in &self.plans {
+            for source in plan.sources() {
+                writeln!(out, "  {} from {source}, for route {}", accepted(plan), plan.name())?;
+            }
         }
         Ok(())
     }
@@ -183,7 +190,7 @@ impl Bus<'_> {
                 EdgeKind::Calls => format!("sent by {from} to {to} as a request"),
                 EdgeKind::Answers if edge.to.starts_with(QUEUE) => format!("sent by {from} to the sender as a reply"),
                 EdgeKind::Answers => format!("sent by {from} to {to} as a reply"),
-                EdgeKind::Next | EdgeKind::Binds | EdgeKind::Fails | EdgeKind::Enters => continue,
+                EdgeKind::Next | EdgeKind::Binds | EdgeKind::Fails | EdgeKind::Enters | EdgeKind::Feeds => continue,
             };
             for contract in &edge.contracts {
                 contracts.entry(contract).or_default().push(usage.clone());
@@ -263,7 +270,11 @@ fn queues(out: &mut String, plan: &Plan) -> fmt::Result {
     let is_declared = queues.iter().any(|queue| queue.name == *own && queue.is_declared());
     let how = if is_declared { "declared on startup" } else { "must exist" };
     writeln!(out, "  {own}: messages for route {}, {how}", plan.name())?;
-    let waits = queues.iter().filter(|queue| queue.name != *own && queue.name != dead);
+    let locks: Vec<_> = plan.sources().iter().filter_map(|source| source.lock.as_ref()).collect();
+    for lock in &locks {
+        writeln!(out, "    {lock} elects the instance that runs the source")?;
+    }
+    let waits = queues.iter().filter(|queue| queue.name != *own && queue.name != dead && !locks.contains(&&queue.name));
     let waits: Vec<&str> = waits.map(|queue| queue.name.as_str()).collect();
     if !waits.is_empty() {
         writeln!(out, "    messages wait in {}", waits.join(", "))?;

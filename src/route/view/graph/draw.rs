@@ -48,7 +48,7 @@ fn write_mermaid(out: &mut String, graph: &Graph) -> fmt::Result {
             NodeKind::Route | NodeKind::Step => writeln!(out, "  n{position}[{label}]")?,
             NodeKind::Queue => writeln!(out, "  n{position}[({label})]")?,
             NodeKind::Endpoint => writeln!(out, "  n{position}>{label}]")?,
-            NodeKind::End | NodeKind::Caller => writeln!(out, "  n{position}([{label}])")?,
+            NodeKind::End | NodeKind::Caller | NodeKind::Source => writeln!(out, "  n{position}([{label}])")?,
         }
     }
     for edge in &graph.edges {
@@ -78,7 +78,7 @@ fn write_dot(out: &mut String, graph: &Graph) -> fmt::Result {
             NodeKind::Route | NodeKind::Step => "box",
             NodeKind::Queue => "cylinder",
             NodeKind::Endpoint => "cds",
-            NodeKind::End | NodeKind::Caller => "oval",
+            NodeKind::End | NodeKind::Caller | NodeKind::Source => "oval",
         };
         writeln!(out, "  {} [label={}, shape={shape}];", quoted(&node.id), quoted(&node.label))?;
     }

@@ -50,6 +50,8 @@ pub enum NodeKind {
     Caller,
     /// A place where the processing of a message ends.
     End,
+    /// A source outside the broker, such as a folder.
+    Source,
 }
 
 /// A connection between two nodes.
@@ -88,6 +90,8 @@ pub enum EdgeKind {
     Binds,
     /// A message that has failed permanently.
     Fails,
+    /// An item of a source that becomes a message in a queue.
+    Feeds,
 }
 
 impl EdgeKind {
@@ -101,6 +105,7 @@ impl EdgeKind {
             Self::Answers => "answers",
             Self::Binds => "is bound to",
             Self::Fails => "fails",
+            Self::Feeds => "feeds",
         }
     }
 }
@@ -117,7 +122,7 @@ fn replied(plan: &Plan) -> Vec<String> {
 pub fn of_route(plan: &Plan) -> Graph {
     let mut graph = Graph::default();
     let queue = graph.node("queue", NodeKind::Queue, format!("queue {}", plan.queue()));
-    graph.callers(plan, &queue);
+    graph.entrances(plan, &queue);
     let mut open =
         vec![Open { from: queue.clone(), kind: EdgeKind::Takes, contracts: names(plan.taken()), label: None }];
     open = graph.sequence(plan.steps(), open);
@@ -145,7 +150,7 @@ pub fn of_bus<'a>(plans: impl IntoIterator<Item = &'a Plan>) -> Graph {
     for plan in &plans {
         let queue = graph.node(&format!("queue {}", plan.queue()), NodeKind::Queue, plan.queue().to_string());
         let route = graph.node(&format!("route {}", plan.name()), NodeKind::Route, plan.name().to_owned());
-        graph.callers(plan, &queue);
+        graph.entrances(plan, &queue);
         graph.edge(&queue, &route, EdgeKind::Takes, names(plan.taken()), None);
         if plan.reply().is_some() {
             graph.edge(&route, &queue, EdgeKind::Answers, replied(plan), None);
@@ -223,8 +228,12 @@ impl Graph {
         open
     }
 
-    /// Adds the callers that reach the queue of a route over HTTP.
-    fn callers(&mut self, plan: &Plan, queue: &str) {
+    /// Adds the sources and the HTTP callers that feed the queue of a route.
+    fn entrances(&mut self, plan: &Plan, queue: &str) {
+        for source in plan.sources() {
+            let node = self.node(&format!("source {source}"), NodeKind::Source, source.to_string());
+            self.edge(&node, queue, EdgeKind::Feeds, names(plan.taken()), None);
+        }
         let Some(door) = plan.door() else { return };
         for name in door.accepted() {
             let caller = self.node(&format!("caller {name}"), NodeKind::Caller, name.to_owned());

@@ -96,15 +96,15 @@ fn from_parts(run: &Run<'_>, value: &Value) -> Flow<DateTime> {
 
 /// Converts a broken-down time to seconds since 1970.
 pub(crate) fn of_parts(run: &Run<'_>, value: &Value) -> Flow<Value> {
-    let time = from_parts(run, value)?.to_zoned(tz::TimeZone::UTC).map_err(out_of_range)?;
+    let time = from_parts(run, value)?.to_zoned_datetime(tz::TimeZone::UTC).map_err(out_of_range)?;
     Ok(Value::from(floor_second(time.timestamp())))
 }
 
 /// Implements `strftime`, for seconds or a broken-down time.
 pub(crate) fn format(run: &Run<'_>, value: &Value, format: &str) -> Flow<Value> {
     let time = match value {
-        Value::Array(_) => from_parts(run, value)?.to_zoned(tz::TimeZone::UTC).map_err(out_of_range)?,
-        other => seconds(other)?.to_zoned(tz::TimeZone::UTC),
+        Value::Array(_) => from_parts(run, value)?.to_zoned_datetime(tz::TimeZone::UTC).map_err(out_of_range)?,
+        other => seconds(other)?.to_zoned_datetime(tz::TimeZone::UTC),
     };
     let text =
         strtime::format(format, &time).map_err(|error| fail(format!("the time cannot be formatted: {error}")))?;

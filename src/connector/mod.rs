@@ -1,0 +1,9 @@
+//! Connectors: the I/O of each [kind of endpoint](crate::route::kind) outside the broker, except HTTP.
+//!
+//! A connector creates drivers and pumps, and the runtime runs them.
+
+pub(crate) mod schedule;
+
+mod links;
+
+pub(crate) use links::{Connector, links};
