@@ -51,6 +51,8 @@ pub struct Settings {
     pub replies: Replies,
     /// HTTP: the listeners, their callers, and the systems that routes call.
     pub http: Http,
+    /// The folders that routes read and write.
+    pub file: connector::file::Settings,
     /// The log, on stderr.
     pub log: logs::Settings,
     /// The shutdown of the bus.
@@ -221,7 +223,7 @@ impl Default for Directories {
 impl Settings {
     /// Returns the connectors of all kinds.
     pub(crate) fn connectors(&self) -> Vec<&dyn Connector> {
-        vec![&connector::schedule::Clock]
+        vec![&connector::schedule::Clock, &self.file]
     }
 
     /// Reads the settings of the project in a folder: the file if it exists, overridden by the environment. Resolves

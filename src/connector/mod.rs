@@ -2,6 +2,7 @@
 //!
 //! A connector creates drivers and pumps, and the runtime runs them.
 
+pub mod file;
 pub(crate) mod schedule;
 
 mod links;

@@ -3,6 +3,7 @@
 //! A kind has a module here, which does no I/O, and a module in [`crate::connector`], which does. The broker and HTTP are
 //! built in.
 
+pub(crate) mod file;
 mod options;
 pub(crate) mod schedule;
 
@@ -56,6 +57,7 @@ kinds! {
         "http" => Http(HttpSource), "A path on which callers reach the queue over HTTP.";
     }
     "schedule" => schedule::ScheduleSource, "The times at which the bus puts a tick into the queue.";
+    "file" => file::FileSource, "A folder whose files the bus puts into the queue.";
 }
 
 kinds! {
@@ -64,6 +66,7 @@ kinds! {
         "amqp" => Amqp(AmqpTarget), "An exchange with a routing key, or a queue.";
         "http" => Http(HttpTarget), "An operation of a system that speaks HTTP.";
     }
+    "file" => file::FileTarget, "A file in a folder. It sends no reply, so it cannot be called.";
 }
 
 /// The place from which a route gets its messages.
