@@ -1,7 +1,7 @@
 # All commands of the project. The scripts are in scripts/.
 
-.PHONY: bench chaos chaos-cluster chaos-requests chaos-webhooks corpora deb demo hostile-clients install interop \
-  rabbitmq4 record-release schemathesis test
+.PHONY: bench chaos chaos-cluster chaos-files chaos-requests chaos-webhooks corpora deb demo hostile-clients install \
+  interop rabbitmq4 record-release schemathesis test
 
 # Build the program and install it with shell completions: for the current user, or below PREFIX.
 install:
@@ -39,6 +39,11 @@ chaos-webhooks:
 # Run the fault campaign with 20,000 repeated HTTP requests and failovers of Redis: none may take effect twice.
 chaos-requests:
 	@cargo test --release --quiet --test chaos -- request-campaign $(ARGS)
+
+# Move 5,000 files through two instances under 30 kills, and compare CSV files of 10,000 and 100,000 rows.
+chaos-files:
+	@trap 'scripts/rabbitmq stop files' EXIT; eval "$$(scripts/rabbitmq start files | scripts/exports)" && \
+	  cargo test --release --quiet --test suite -- --ignored --nocapture --test-threads 1 endpoints::file_campaign
 
 # Record the state that a release leaves behind, for the upgrade tests: make record-release RELEASE=v0.1.0
 # PROGRAM=target/dist/trunkline

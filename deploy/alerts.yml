@@ -27,6 +27,17 @@ groups:
         labels: { severity: page }
         annotations:
           summary: "Route {{ $labels.route }} is paused: its dead letters cannot be published, or the store does not work. /readyz has the reason."
+      - alert: TrunklineSourceDown
+        expr: max by (route, source) (trunkline_source_up) == 0 and on (route) max by (route) (trunkline_route_up) == 1
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "The source {{ $labels.source }} of route {{ $labels.route }} works on no instance. /readyz has the reason."
+      - alert: TrunklineSourceRejects
+        expr: sum by (route, source) (increase(trunkline_source_items_total{outcome="rejected"}[10m])) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "The source {{ $labels.source }} of route {{ $labels.route }} has set items aside. The log has the reasons."
       - alert: TrunklineBrokerBlocked
         expr: trunkline_broker_blocked == 1
         for: 1m

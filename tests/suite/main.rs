@@ -27,6 +27,7 @@ mod deadlines;
 mod declaring;
 mod docs;
 mod doctor;
+mod endpoints;
 mod full_queues;
 mod fuzz;
 mod gather;

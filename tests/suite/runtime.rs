@@ -336,15 +336,15 @@ async fn stopping_under_load_doubles_nothing_and_loses_nothing() {
 }
 
 /// A TCP proxy in front of the broker that can hold back confirms and close all connections.
-struct Proxy {
-    address: std::net::SocketAddr,
+pub(crate) struct Proxy {
+    pub(crate) address: std::net::SocketAddr,
     connections: Arc<Mutex<JoinSet<io::Result<()>>>>,
     confirms: watch::Sender<bool>,
     _accept: AbortOnDropHandle<()>,
 }
 
 impl Proxy {
-    async fn start(upstream: String) -> Self {
+    pub(crate) async fn start(upstream: String) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let address = listener.local_addr().expect("is bound");
         let connections = Arc::new(Mutex::new(JoinSet::new()));
@@ -360,11 +360,11 @@ impl Proxy {
     }
 
     /// Forwards or holds back the data that the broker sends on publishing connections.
-    fn pass_confirms(&self, pass: bool) {
+    pub(crate) fn pass_confirms(&self, pass: bool) {
         self.confirms.send_replace(pass);
     }
 
-    fn cut(&self) {
+    pub(crate) fn cut(&self) {
         self.connections.lock().unwrap().abort_all();
     }
 }

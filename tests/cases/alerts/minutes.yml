@@ -196,3 +196,28 @@ tests:
           - exp_labels: { severity: ticket, route: a, queue: source }
             exp_annotations:
               summary: "A queue of route a (source) is more than 80 % full. A full queue refuses messages; /readyz names it."
+  - name: sources
+    interval: 1m
+    input_series:
+      - { series: 'trunkline_route_up{route="a"}', values: 1x20 }
+      - { series: 'trunkline_route_up{route="b"}', values: 1x20 }
+      - { series: 'trunkline_route_up{route="removed"}', values: 0x20 }
+      - { series: 'trunkline_source_up{route="removed",source="file",instance="1"}', values: 0x20 }
+      - { series: 'trunkline_source_up{route="a",source="file",instance="1"}', values: 0x20 }
+      - { series: 'trunkline_source_up{route="b",source="file",instance="1"}', values: 0x20 }
+      - { series: 'trunkline_source_up{route="b",source="file",instance="2"}', values: 1x20 }
+      - { series: 'trunkline_source_items_total{route="a",source="file",outcome="published"}', values: 0+1x20 }
+      - { series: 'trunkline_source_items_total{route="b",source="file",outcome="rejected"}', values: 0x5 1x15 }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: TrunklineSourceDown, exp_alerts: [] }
+      - { eval_time: 4m, alertname: TrunklineSourceRejects, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: TrunklineSourceDown
+        exp_alerts:
+          - exp_labels: { severity: page, route: a, source: file }
+            exp_annotations: { summary: The source file of route a works on no instance. /readyz has the reason. }
+      - eval_time: 8m
+        alertname: TrunklineSourceRejects
+        exp_alerts:
+          - exp_labels: { severity: ticket, route: b, source: file }
+            exp_annotations: { summary: The source file of route b has set items aside. The log has the reasons. }

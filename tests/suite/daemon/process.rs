@@ -133,7 +133,7 @@ impl Start {
     }
 
     /// Starts the program and waits until its HTTP listener is ready.
-    pub(super) async fn run(mut self) -> Daemon {
+    pub(crate) async fn run(mut self) -> Daemon {
         let mut child =
             self.command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("starts");
         let log = Arc::new(Mutex::new(Vec::new()));
@@ -183,6 +183,18 @@ impl Daemon {
         .await
     }
 
+    /// Counts the log lines with these words.
+    pub(crate) fn count(&self, words: &str) -> usize {
+        self.log().iter().filter(|line| line.contains(words)).count()
+    }
+
+    /// Returns the most resident memory that the process has had, in KiB.
+    pub(crate) fn peak_memory(&self) -> u64 {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id())).expect("the process runs");
+        let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).expect("has a peak");
+        line.trim_end_matches("kB").trim().parse().expect("a number")
+    }
+
     /// Gets a page from the HTTP listener. Returns its status and body.
     pub(crate) async fn get(&self, path: &str) -> (u16, String) {
         let url = format!("http://{}{path}", self.operations);
@@ -201,7 +213,7 @@ impl Daemon {
     }
 
     /// Waits until the report of `/readyz` meets a condition, and returns the report.
-    pub(super) async fn reports(&self, what: &str, says: impl Fn(&serde_json::Value) -> bool) -> serde_json::Value {
+    pub(crate) async fn reports(&self, what: &str, says: impl Fn(&serde_json::Value) -> bool) -> serde_json::Value {
         soon(what, async {
             loop {
                 let (status, body) = self.get("/readyz").await;

@@ -1,0 +1,1 @@
+store: { path: state/store.redb }
