@@ -43,7 +43,7 @@ chaos-requests:
 # Move 5,000 files through two instances under 30 kills, and compare CSV files of 10,000 and 100,000 rows.
 chaos-files:
 	@trap 'scripts/rabbitmq stop files' EXIT; eval "$$(scripts/rabbitmq start files | scripts/exports)" && \
-	  cargo test --release --quiet --test suite -- --ignored --nocapture --test-threads 1 endpoints::file_campaign
+	  cargo test --workspace --quiet --test suite -- --ignored --nocapture --test-threads 1 endpoints::file_campaign
 
 # Record the state that a release leaves behind, for the upgrade tests: make record-release RELEASE=v0.1.0
 # PROGRAM=target/dist/trunkline

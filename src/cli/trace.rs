@@ -55,6 +55,10 @@ fn traced(dir: &Path, asked: &Options<'_>) -> Result<Exit, Exit> {
     };
     let limits = plan.limits();
     let mut message = message(asked.message, limits)?;
+    let name_header = plan.sources().iter().find_map(|source| source.feed.name_header());
+    if let Some((header, name)) = name_header.zip(asked.message.file_name()) {
+        message.headers.insert(Text::borrowed(header), Field::text(name.to_string_lossy().as_ref()));
+    }
     for (name, value) in asked.headers {
         message.headers.insert(Text::from(name.as_str()), Field::text(value.as_str()));
     }

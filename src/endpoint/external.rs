@@ -117,6 +117,12 @@ pub(crate) trait RouteQueue: Send + Sync {
     /// Saves the position of the source. Resolves when it is durable.
     fn save_position(&self, position: String) -> BoxFuture<'_, Result<(), EndpointError>>;
 
+    /// Returns the position that the last elected pump has left, if it has stopped in order.
+    fn inherited(&self) -> Option<String>;
+
+    /// Sets the position for the next elected pump. It needs no store, and is lost in a crash.
+    fn bequeath(&self, position: String);
+
     /// Reports an event to the operator.
     fn report(&self, event: SourceEvent<'_>);
 

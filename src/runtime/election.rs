@@ -3,11 +3,14 @@
 //! All instances consume a queue with a single active consumer, and publish empty messages to it. The instance that
 //! receives them is elected. An exclusive queue would be simpler, but the broker logs an error for each attempt to take
 //! it, and it cannot tell two versions of a route on one connection apart.
+//!
+//! An instance that resigns leaves its position in the queue, as the only kind of message with a body.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
+use uuid::Uuid;
 
 use crate::endpoint::{BrokerAddress, EndpointError, Session, Settlement, Sink, Source};
 use crate::message::{Message, Text};
@@ -19,6 +22,8 @@ const CONFIRM_EVERY: Duration = Duration::from_secs(5);
 /// The time without a message after which an instance steps down. In a partitioned cluster, the broker can elect another
 /// instance without notice.
 const TERM: Duration = Duration::from_secs(30);
+/// The longest wait for the confirm of a position.
+const RESIGNATION: Duration = Duration::from_secs(2);
 const PREFETCH: u16 = 100;
 
 /// The candidacy of this instance. It ends when this is dropped.
@@ -34,23 +39,45 @@ impl Election {
         Ok(Self { source, sink, queue: BrokerAddress::queue(queue.clone()) })
     }
 
-    /// Waits until this instance is elected.
-    pub(super) async fn win(&mut self) -> Result<(), EndpointError> {
-        tokio::select! {
-            received = receive(&mut *self.source) => received,
-            error = ask(&*self.sink, &self.queue, ASK_EVERY) => Err(error),
+    /// Waits until this instance is elected. Returns the position that its predecessor has left.
+    pub(super) async fn win(&mut self) -> Result<Option<String>, EndpointError> {
+        let first = tokio::select! {
+            received = receive(&mut *self.source) => received?,
+            error = ask(&*self.sink, &self.queue, ASK_EVERY) => return Err(error),
+        };
+        timeout(TERM, self.inherit(first)).await.unwrap_or_else(|_| Err(silent(&self.queue)))
+    }
+
+    /// Reads the queue up to a new message of its own, and returns the last position in it.
+    async fn inherit(&mut self, mut messages: Vec<Message>) -> Result<Option<String>, EndpointError> {
+        let (mut end, mut position) = (Message::default(), None);
+        end.properties.message_id = Some(Uuid::new_v4().to_string().into());
+        publish(&*self.sink, &self.queue, end.clone()).await?;
+        loop {
+            let last = messages.iter().rfind(|message| !message.body.is_empty());
+            position = last.map(|message| String::from_utf8_lossy(&message.body).into_owned()).or(position);
+            if messages.iter().any(|message| message.properties.message_id == end.properties.message_id) {
+                return Ok(position);
+            }
+            messages = receive(&mut *self.source).await?;
         }
+    }
+
+    /// Ends the term, and leaves a position for the successor.
+    pub(super) async fn resign(self, position: Option<String>) -> Result<(), EndpointError> {
+        let Some(position) = position else { return Ok(()) };
+        let left = publish(&*self.sink, &self.queue, Message { body: position.into(), ..Message::default() });
+        timeout(RESIGNATION, left).await.unwrap_or_else(|_| Err(silent(&self.queue)))
     }
 
     /// Waits until this instance may no longer be the elected one, and returns the reason.
     pub(super) async fn lose(&mut self) -> EndpointError {
-        let queue = &self.queue.routing_key;
         let listen = async {
             loop {
                 match timeout(TERM, receive(&mut *self.source)).await {
-                    Ok(Ok(())) => {}
+                    Ok(Ok(_)) => {}
                     Ok(Err(error)) => return error,
-                    Err(_) => return EndpointError::Unavailable(format!("queue `{queue}` was silent for {TERM:?}")),
+                    Err(_) => return silent(&self.queue),
                 }
             }
         };
@@ -61,18 +88,27 @@ impl Election {
     }
 }
 
-async fn receive(source: &mut dyn Source) -> Result<(), EndpointError> {
-    match source.receive(PREFETCH.into()).await?.last() {
-        Some(last) => source.settle(Settlement::AckThrough(last.tag)).await,
-        None => Err(EndpointError::Unavailable("the consumer of the election has ended".to_owned())),
-    }
+fn silent(queue: &BrokerAddress) -> EndpointError {
+    EndpointError::Unavailable(format!("queue `{}` does not answer", queue.routing_key))
+}
+
+async fn receive(source: &mut dyn Source) -> Result<Vec<Message>, EndpointError> {
+    let deliveries = source.receive(PREFETCH.into()).await?;
+    let ended = || EndpointError::Unavailable("the consumer of the election has ended".to_owned());
+    source.settle(Settlement::AckThrough(deliveries.last().ok_or_else(ended)?.tag)).await?;
+    Ok(deliveries.into_iter().map(|delivery| delivery.message).collect())
+}
+
+async fn publish(sink: &dyn Sink, queue: &BrokerAddress, message: Message) -> Result<(), EndpointError> {
+    let failed = |error| EndpointError::Unavailable(format!("publishing to queue `{}`: {error}", queue.routing_key));
+    sink.send(queue, message).await.map_err(failed)
 }
 
 /// Publishes empty messages until that fails.
 async fn ask(sink: &dyn Sink, queue: &BrokerAddress, every: Duration) -> EndpointError {
     loop {
-        if let Err(error) = sink.send(queue, Message::default()).await {
-            return EndpointError::Unavailable(format!("publishing to queue `{}`: {error}", queue.routing_key));
+        if let Err(error) = publish(sink, queue, Message::default()).await {
+            return error;
         }
         sleep(every).await;
     }

@@ -9,7 +9,7 @@ use futures_util::FutureExt;
 use tokio_util::sync::CancellationToken;
 
 use crate::endpoint::EndpointError;
-use crate::endpoint::external::RoutePump;
+use crate::endpoint::external::{RoutePump, RouteQueue};
 use crate::telemetry::source::SourceTelemetry;
 
 use super::backoff::Backoff;
@@ -64,16 +64,17 @@ impl PumpTask {
         let pump = self.source.pump.run(&queue);
         let Some(mut election) = election else { return pump.await };
         tokio::select! {
-            ended = pump => ended,
-            lost = election.lose() => Err(lost),
+            ended = pump => ended?,
+            lost = election.lose() => return Err(lost),
         }
+        election.resign(queue.inherited()).await
     }
 
     /// Waits until the route has declared its queues, and until this instance may run the pump.
     async fn prepare(&self) -> Result<(PumpQueue<'_>, Option<Election>), EndpointError> {
-        self.status.reaches(&[State::Up]).await;
+        self.status.reaches(&[State::Up, State::Waiting]).await;
         let session = self.shared.broker().adapter.open().await?;
-        let mut election = None;
+        let (mut election, mut legacy) = (None, None);
         if let Some(lock) = &self.source.lock {
             let joined = Election::join(&*session, lock).await;
             if let Err(EndpointError::Refused(_)) = joined {
@@ -82,16 +83,16 @@ impl PumpTask {
             }
             let election = election.insert(joined?);
             let mut won = pin!(election.win());
-            match tokio::time::timeout(STANDBY_AFTER, &mut won).await {
+            legacy = match tokio::time::timeout(STANDBY_AFTER, &mut won).await {
                 Ok(won) => won?,
                 Err(_) => {
                     self.mark_up();
-                    won.await?;
+                    won.await?
                 }
-            }
+            };
             self.telemetry.elected();
         }
-        Ok((PumpQueue::open(self, session).await?, election))
+        Ok((PumpQueue::open(self, session, legacy).await?, election))
     }
 
     /// Records that the source works.

@@ -1,6 +1,6 @@
 //! The queue of a route, as its pump sees it in one session.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
 use crate::endpoint::external::{PutError, RouteQueue, SourceEvent};
@@ -18,12 +18,18 @@ pub(super) struct PumpQueue<'a> {
     session: Arc<dyn Session>,
     sink: Arc<dyn Sink>,
     address: BrokerAddress,
+    /// The position that passes from one elected pump to the next.
+    legacy: Mutex<Option<String>>,
 }
 
 impl<'a> PumpQueue<'a> {
-    pub(super) async fn open(task: &'a PumpTask, session: Arc<dyn Session>) -> Result<Self, EndpointError> {
+    pub(super) async fn open(
+        task: &'a PumpTask,
+        session: Arc<dyn Session>,
+        legacy: Option<String>,
+    ) -> Result<Self, EndpointError> {
         let address = BrokerAddress::queue(task.compiled.queue().to_owned());
-        Ok(Self { task, sink: session.sink().await?, session, address })
+        Ok(Self { task, sink: session.sink().await?, session, address, legacy: Mutex::new(legacy) })
     }
 
     /// Returns the store, and the name of the record with the position.
@@ -83,6 +89,14 @@ impl RouteQueue for PumpQueue<'_> {
             let change = [Change { name, expect: Expect::Anything, to: Some((position.into(), None)) }];
             store.commit(&change, WhenFull::Pass, SystemTime::now()).await.map(drop).map_err(store_failed)
         })
+    }
+
+    fn inherited(&self) -> Option<String> {
+        self.legacy.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn bequeath(&self, position: String) {
+        *self.legacy.lock().unwrap_or_else(PoisonError::into_inner) = Some(position);
     }
 
     fn report(&self, event: SourceEvent<'_>) {

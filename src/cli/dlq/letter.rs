@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::message::{Field, Message, Text, Value, header_names as names};
+use crate::route::kind::file::headers;
 
 /// The headers that an operator needs. All of them are absent if the broker itself dead-lettered the message.
 #[derive(Debug)]
@@ -16,6 +17,7 @@ pub(super) struct Letter<'a> {
     pub(super) path: Option<&'a str>,
     pub(super) reason: Option<&'a str>,
     pub(super) attempts: Option<i64>,
+    file: Option<&'a str>,
 }
 
 impl<'a> Letter<'a> {
@@ -33,6 +35,7 @@ impl<'a> Letter<'a> {
             path: text(names::FAILURE_PATH),
             reason: text(names::FAILURE_REASON),
             attempts: message.headers.get(names::ATTEMPTS).and_then(number),
+            file: text(headers::NAME),
         }
     }
 
@@ -60,6 +63,9 @@ impl fmt::Display for Letter<'_> {
             write!(f, "{at} ")?;
         }
         write!(f, "{}: ", self.message_id.unwrap_or("without an id").replace(char::is_control, " "))?;
+        if let Some(file) = self.file {
+            write!(f, "file {}: ", file.replace(char::is_control, " "))?;
+        }
         let Some(kind) = self.kind else { return f.write_str("dead-lettered by the broker, see `x-death`") };
         f.write_str(kind)?;
         if let Some(step) = self.step {

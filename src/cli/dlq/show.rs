@@ -20,7 +20,9 @@ pub(super) fn page(message: &Message) -> String {
     let message = &message;
     let mut page = format!("{}\n", Letter::of(message));
     list(&mut page, "broken rules", message, names::FAILURE_VIOLATIONS, |rule| {
-        format!("{}: {}", text(rule, "path"), text(rule, "message"))
+        let line = rule.get("line").and_then(serde_json::Value::as_u64).map(|line| format!("line {line}"));
+        let parts = [line.as_deref().unwrap_or_default(), text(rule, "path"), text(rule, "message")];
+        parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(": ")
     });
     list(&mut page, "earlier attempts", message, names::PAST, |past| {
         // Older letters have `kind` instead of `type`.

@@ -7,13 +7,14 @@ use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::Path;
 
 use jiff::Timestamp;
+use rustix::fs::OFlags;
 
 use crate::route::kind::file::{LONGEST_NAME, REASON_SUFFIX, split_extension};
 
-use super::disk::{about, move_new, subfolder};
+use super::disk::{about, move_new, open, subfolder};
 
-const DONE: &str = "done";
-const FAILED: &str = "failed";
+pub(super) const DONE: &str = "done";
+pub(super) const FAILED: &str = "failed";
 /// The most names that are tried within one millisecond.
 const ATTEMPTS: u32 = 1000;
 /// The most bytes of the stem and the extension in a name with a time.
@@ -32,8 +33,17 @@ pub(super) fn failed(file: &Path, folder: &Path, reason: &str) -> io::Result<()>
         }
         let mut note = to.as_os_str().to_owned();
         note.push(REASON_SUFFIX);
-        let written = writeln!(File::create_new(&note)?, "{reason}");
-        written.and_then(|()| move_new(file, to)).inspect_err(|_| drop(fs::remove_file(&note)))
+        match File::create_new(&note) {
+            // An operator has moved the file back, and has left its reason.
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                let appending = open(note.as_ref(), OFlags::WRONLY | OFlags::APPEND).or(Err(error));
+                appending.and_then(|mut note| move_new(file, to).and_then(|()| writeln!(note, "{reason}")))
+            }
+            created => {
+                let written = writeln!(created?, "{reason}");
+                written.and_then(|()| move_new(file, to)).inspect_err(|_| drop(fs::remove_file(&note)))
+            }
+        }
     })
 }
 
@@ -62,4 +72,21 @@ fn with_time(name: &OsStr, attempt: u32) -> OsString {
 fn beginning(text: &[u8], most: usize) -> &[u8] {
     let end = str::from_utf8(text).map_or(most, |text| text.floor_char_boundary(most));
     text.get(..end).unwrap_or(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn file_that_was_moved_back_keeps_its_name() {
+        let folder = tempfile::tempdir().unwrap();
+        let [file, archived, note] = ["a", "failed/a", "failed/a.reason.txt"].map(|name| folder.path().join(name));
+        fs::write(&file, "").unwrap();
+        for reason in ["first", "second"] {
+            failed(&file, folder.path(), reason).unwrap();
+            fs::rename(&archived, &file).unwrap();
+        }
+        assert_eq!(fs::read_to_string(note).unwrap(), "first\nsecond\n");
+    }
 }

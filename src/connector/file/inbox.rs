@@ -21,6 +21,7 @@ use super::archive;
 use super::disk::{Version, about, check_folder, open, subfolder, unless_missing};
 
 const PROCESSING: &str = "processing";
+const LOCK: &str = "lock";
 /// The most files of one listing. The others wait for the next one.
 const MOST_FILES: usize = 10_000;
 /// The most bytes that are read of the record of progress.
@@ -58,12 +59,26 @@ impl Inbox {
         Self { folder, feed, watched: Mutex::default() }
     }
 
+    /// Checks the folder, and what earlier runs have created in it, perhaps as another user.
+    pub(super) fn check(&self) -> io::Result<()> {
+        check_folder(&self.folder)?;
+        let own = self.folder.join(PROCESSING).join(self.own_name());
+        let folders = [PROCESSING, archive::DONE, archive::FAILED].map(|name| self.folder.join(name));
+        folders.iter().chain([&own]).filter(|folder| folder.exists()).try_for_each(|folder| check_folder(folder))?;
+        unless_missing(open(&own.join(LOCK), OFlags::RDWR)).map(drop).map_err(about(&own.join(LOCK)))
+    }
+
+    /// Returns the name of the folder in `processing/` with the lock and the records of this source.
+    fn own_name(&self) -> String {
+        format!(".{:.16}", digest(self.feed.names.to_string().as_bytes()))
+    }
+
     /// Takes the lock, unless another instance has it. Routes with other `names` have other locks.
     pub(super) fn lock(self: Arc<Self>) -> io::Result<Option<Turn>> {
         check_folder(&self.folder)?;
         let processing = subfolder(&self.folder, PROCESSING)?;
-        let own = subfolder(&processing, &format!(".{:.16}", digest(self.feed.names.to_string().as_bytes())))?;
-        let path = own.join("lock");
+        let own = subfolder(&processing, &self.own_name())?;
+        let path = own.join(LOCK);
         // NFS grants an exclusive lock only to a writer.
         let lock = open(&path, OFlags::RDWR | OFlags::CREATE).map_err(about(&path))?;
         match lock.try_lock() {
@@ -169,9 +184,9 @@ impl Turn {
     /// same name too early.
     fn hold_markers(&self, marker: &Marker, obstacle: &mut Option<io::Error>) -> io::Result<()> {
         let folder = &self.inbox.folder;
-        let exists = |name: OsString| Version::at(&folder.join(name)).is_ok_and(|version| version.is_some());
-        let marked = self.inbox.list(folder, |name| marker_of(marker, name).is_some_and(exists))?;
-        for name in marked.iter().filter_map(|(_, name)| marker_of(marker, name)) {
+        let exists = |name: &OsString| Version::at(&folder.join(name)).is_ok_and(|version| version.is_some());
+        let marked = self.inbox.list(folder, |name| markers_of(marker, name).any(|name| exists(&name)))?;
+        for name in marked.iter().flat_map(|(_, name)| markers_of(marker, name)).filter(exists) {
             self.shift(&name, &self.markers, obstacle);
         }
         Ok(())
@@ -187,7 +202,7 @@ impl Turn {
         let (folder, mut needed) = (&self.inbox.folder, Vec::new());
         for entry in fs::read_dir(folder).map_err(about(folder))? {
             let name = entry.map_err(about(folder))?.file_name();
-            if let Some(marker) = marker_of(marker, &name).filter(|marker| held.contains(marker))
+            if let Some(marker) = markers_of(marker, &name).find(|marker| held.contains(marker))
                 && self.inbox.version(folder, &name)?.is_some()
                 && !self.shift(&name, &self.processing, obstacle)
             {
@@ -231,6 +246,6 @@ impl Turn {
     }
 }
 
-fn marker_of(marker: &Marker, file: &OsStr) -> Option<OsString> {
+fn markers_of(marker: &Marker, file: &OsStr) -> impl Iterator<Item = OsString> {
     marker.of(file.as_bytes()).filter(|name| name.len() <= LONGEST_NAME).map(OsString::from_vec)
 }

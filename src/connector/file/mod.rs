@@ -51,13 +51,13 @@ impl Connector for Settings {
         for plan in plans {
             let Some(feed) = plan.sources().iter().find_map(ExternalSource::downcast::<FileFeed>) else { continue };
             let FileFeed { folder, names, .. } = feed;
-            let overlaps = |other: &FileFeed| other.names.covers(names) || names.covers(&other.names);
             if let Some((other, _)) =
-                earlier.iter().find(|(_, other)| self.is_same(folder, &other.folder) && overlaps(other))
+                earlier.iter().find(|(_, other)| self.is_same(folder, &other.folder) && names.overlaps(&other.names))
             {
-                let message = format!("the route `{}` takes the same files from this folder", other.name());
+                let message = format!("the route `{}` can take the same files from this folder", other.name());
                 let shared = Diagnostic::error(codes::ROUTE_SOURCE_SHARED, &folder.file, folder.span.clone(), message);
-                diagnostics.push(shared.hint("give each route separate `names`, or a separate folder"));
+                diagnostics
+                    .push(shared.hint("write `names` that no file matches in both routes, or use separate folders"));
             }
             let writes = plan.external_targets().filter_map(ExternalTarget::downcast::<FileWrite>);
             for FileWrite { folder: target, .. } in

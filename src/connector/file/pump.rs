@@ -14,7 +14,7 @@ use crate::route::kind::file::FileFeed;
 use crate::route::plan::batcher::Batcher;
 
 use super::archive;
-use super::disk::{Version, blocking, check_folder};
+use super::disk::{Version, blocking};
 use super::inbox::{Claimed, Inbox, Turn};
 use super::reader::{Action, CHANGED, Item, Original, Reader, name_of};
 
@@ -45,7 +45,7 @@ impl FilePump {
     pub(super) fn new(folder: PathBuf, feed: &FileFeed, plan: &Plan) -> Self {
         Self {
             inbox: Arc::new(Inbox::new(folder, feed.clone())),
-            batcher: plan.batcher(),
+            batcher: plan.batcher(feed.content_type.as_deref()),
             largest: plan.limits().body_bytes,
             // A full queue can refuse one message and accept the next.
             window: if plan.order().is_kept() { 1 } else { WINDOW },
@@ -188,8 +188,8 @@ impl Link for FilePump {
     }
 
     fn probe(&self) -> BoxFuture<'_, Result<(), EndpointError>> {
-        let folder = self.inbox.folder.clone();
-        Box::pin(blocking(move || check_folder(&folder)))
+        let inbox = Arc::clone(&self.inbox);
+        Box::pin(blocking(move || inbox.check()))
     }
 }
 

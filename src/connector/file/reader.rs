@@ -13,6 +13,7 @@ use sha2::{Digest, Sha256};
 use tokio::sync::mpsc::Sender;
 
 use crate::message::{Field, Message, Text};
+use crate::route::kind::file::headers::{LINES, MODIFIED, NAME};
 use crate::route::notation::rfc3339;
 use crate::route::plan::batcher::{Batch, BatchError, Batcher};
 use crate::route::recovery::progress::derived_id;
@@ -20,12 +21,6 @@ use crate::route::recovery::progress::derived_id;
 use super::disk::{Version, about, open};
 use super::inbox::Turn;
 
-/// The header with the name of the file.
-const NAME: &str = "file-name";
-/// The header with the time of its last change.
-const MODIFIED: &str = "file-modified";
-/// The header with the first and the last line of a batch.
-const LINES: &str = "file-lines";
 const CONTENT_TYPES: [(&str, &str); 4] =
     [("json", "application/json"), ("xml", "application/xml"), ("csv", "text/csv"), ("tsv", "text/csv")];
 
@@ -98,7 +93,7 @@ impl Reader {
                 Ok(()) => continue,
                 Err(Interruption::Stopped) => break,
                 Err(Interruption::Io(error)) if error.kind() == ErrorKind::NotFound => continue,
-                Err(Interruption::Io(error)) if is_exhaustion(&error) => return Err(about(&path)(error)),
+                Err(Interruption::Io(error)) if is_transient(&error) => return Err(about(&path)(error)),
                 Err(Interruption::Io(error)) => format!("the file cannot be read: {error}"),
                 Err(Interruption::Unfit(reason)) => reason,
             };
@@ -200,9 +195,11 @@ pub(super) fn name_of(path: &Path) -> String {
     name
 }
 
-/// Whether the process lacks a resource, so that any other file would fail too.
-fn is_exhaustion(error: &io::Error) -> bool {
-    matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE | Errno::NOMEM))
+/// Whether an error is no fault of the file: the process lacks a resource, another program has a lease, or a network
+/// drive does not answer.
+fn is_transient(error: &io::Error) -> bool {
+    let errors = [Errno::MFILE, Errno::NFILE, Errno::NOMEM, Errno::AGAIN, Errno::BUSY, Errno::STALE, Errno::TIMEDOUT];
+    Errno::from_io_error(error).is_some_and(|error| errors.contains(&error))
 }
 
 /// A reader that hashes all bytes that pass.

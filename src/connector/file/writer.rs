@@ -97,6 +97,8 @@ impl Driver for FileDriver {
 impl Outbox {
     fn write(&self, name: &str, body: &[u8]) -> Result<(), WriteError> {
         self.sweep();
+        // A folder that cannot be synced must get no file, because each attempt would deliver it and fail.
+        let folder = File::open(self.folder.join(".")).map_err(|error| self.explain(error))?;
         let temporary = self.folder.join(format!("{}{}{}", TEMPORARY.0, Uuid::new_v4().simple(), TEMPORARY.1));
         let written = self.fill(&temporary, body).map_err(WriteError::Io);
         let placed = written.and_then(|()| place(&temporary, &self.folder.join(name), body));
@@ -105,7 +107,7 @@ impl Outbox {
             let _left = fs::remove_file(&temporary);
         }
         placed?;
-        match File::open(self.folder.join(".")).and_then(|folder| folder.sync_all()) {
+        match folder.sync_all() {
             // Windows shares cannot sync a folder.
             Err(error) if matches!(error.kind(), ErrorKind::InvalidInput | ErrorKind::Unsupported) => Ok(()),
             synced => Ok(synced.map_err(about(&self.folder))?),
@@ -115,7 +117,11 @@ impl Outbox {
     fn fill(&self, temporary: &Path, body: &[u8]) -> io::Result<()> {
         let written =
             File::create_new(temporary).and_then(|mut file| file.write_all(body).and_then(|()| file.sync_all()));
-        written.map_err(|error| check_folder(&self.folder).err().unwrap_or_else(|| about(&self.folder)(error)))
+        written.map_err(|error| self.explain(error))
+    }
+
+    fn explain(&self, error: io::Error) -> io::Error {
+        check_folder(&self.folder).err().unwrap_or_else(|| about(&self.folder)(error))
     }
 
     /// Removes the unfinished files that a crash has left, if it is time for that.

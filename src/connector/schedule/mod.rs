@@ -93,10 +93,13 @@ impl Ticker {
     /// Returns the time up to which no tick is due any more.
     async fn resume(&self, queue: &dyn RouteQueue) -> Result<Timestamp, EndpointError> {
         let saved = match self.schedule.missed {
-            // Another instance may have published the ticks until now.
-            Missed::Skip => None,
-            Missed::Latest | Missed::All => queue.position().await?.and_then(|position| position.parse().ok()),
+            // After a crash there is none, and the other instance may have published the ticks until now.
+            Missed::Skip => queue.inherited(),
+            Missed::Latest | Missed::All => queue.position().await?,
         };
+        // The past ticks of another timetable were never planned.
+        let suffix = format!(" {}", self.schedule.timetable);
+        let saved = saved.and_then(|saved| saved.strip_suffix(&suffix)?.parse().ok());
         let position = saved.unwrap_or_else(&self.now);
         let position = self.last().map_or(position, |last| last.max(position));
         if saved != Some(position) {
@@ -145,9 +148,11 @@ impl Ticker {
 
     async fn save(&self, queue: &dyn RouteQueue, position: Timestamp) -> Result<(), EndpointError> {
         *self.last() = Some(position);
+        let position = format!("{position} {}", self.schedule.timetable);
+        queue.bequeath(position.clone());
         match self.schedule.missed {
             Missed::Skip => Ok(()),
-            Missed::Latest | Missed::All => queue.save_position(position.to_string()).await,
+            Missed::Latest | Missed::All => queue.save_position(position).await,
         }
     }
 

@@ -19,6 +19,7 @@ struct Queue {
     ticks: Mutex<Vec<i64>>,
     skipped: Mutex<Vec<String>>,
     position: Mutex<Option<String>>,
+    legacy: Mutex<Option<String>>,
     is_busy: AtomicBool,
     refuses: AtomicBool,
 }
@@ -50,6 +51,14 @@ impl RouteQueue for Queue {
     fn save_position(&self, position: String) -> BoxFuture<'_, Result<(), EndpointError>> {
         *self.position.lock().unwrap() = Some(position);
         Box::pin(ready(Ok(())))
+    }
+
+    fn inherited(&self) -> Option<String> {
+        self.legacy.lock().unwrap().clone()
+    }
+
+    fn bequeath(&self, position: String) {
+        *self.legacy.lock().unwrap() = Some(position);
     }
 
     fn report(&self, event: SourceEvent<'_>) {
@@ -89,6 +98,22 @@ async fn route_chooses_the_fate_of_ticks_during_a_downtime() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn successor_publishes_the_tick_of_the_takeover_once() {
+    let queue = Queue::default();
+    for start in [8 * MINUTE + 59, 10 * MINUTE + 1, 10 * MINUTE + 2] {
+        pass(&mut ticker(start, Missed::Skip, Overlap::Wait).0.run(&queue), 1).await;
+    }
+    assert_eq!(queue.take_minutes(), [10]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn changed_timetable_has_missed_nothing() {
+    let queue = Queue { position: Mutex::new(Some("1970-01-01T00:00:00Z every 24h".to_owned())), ..Queue::default() };
+    pass(&mut ticker(45 * MINUTE, Missed::All, Overlap::Wait).0.run(&queue), 10).await;
+    assert_eq!(queue.take_minutes(), [50]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn unconfirmed_tick_is_published_again() {
     let (queue, (pump, _)) = (Queue::default(), ticker(5 * MINUTE, Missed::Latest, Overlap::Wait));
     queue.refuses.store(true, Ordering::SeqCst);
@@ -100,7 +125,7 @@ async fn unconfirmed_tick_is_published_again() {
 
 #[tokio::test(start_paused = true)]
 async fn long_downtime_publishes_a_bounded_number_of_ticks() {
-    let queue = Queue { position: Mutex::new(Some("1970-01-01T00:00:00Z".to_owned())), ..Queue::default() };
+    let queue = Queue { position: Mutex::new(Some("1970-01-01T00:00:00Z every 10m".to_owned())), ..Queue::default() };
     pass(&mut ticker(10_000 * HOUR, Missed::All, Overlap::Skip).0.run(&queue), 1).await;
     let minutes = queue.take_minutes();
     assert_eq!((minutes.len(), minutes.last()), (MOST_MISSED, Some(&600_000)));

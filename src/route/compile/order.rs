@@ -5,10 +5,8 @@ use std::time::Duration;
 use crate::diagnostic::codes;
 use crate::diagnostic::yaml::Spanned;
 use crate::endpoint::settings::{AmqpSource, parse_size};
-use crate::route::engine::sequence::Sequence;
 use crate::route::model::Route;
 use crate::route::notation::spell;
-use crate::route::plan::batcher::row_reader;
 use crate::route::plan::order::Order;
 use crate::route::plan::source::ExternalSource;
 use crate::route::recovery::retry::RetrySchedule;
@@ -58,16 +56,9 @@ impl Compiler<'_> {
     }
 
     /// Returns the maximum number of unacknowledged messages.
-    pub(super) fn prefetch(
-        &mut self,
-        route: &Route,
-        source: &AmqpSource,
-        external: &[ExternalSource],
-        steps: &Sequence,
-    ) -> u16 {
+    pub(super) fn prefetch(&mut self, route: &Route, source: &AmqpSource, has_batches: bool) -> u16 {
         let is_written = route.ordered.as_ref().is_some_and(|ordered| ordered.value);
         let strict = is_written || (self.waits.ordered && route.ordered_by.is_none());
-        let has_batches = external.iter().any(|source| source.feed.has_batches()) && row_reader(steps).is_some();
         match &source.prefetch {
             Some(written) if strict && written.value != 1 => {
                 let message = "a route with `ordered: true` has only one message in flight";

@@ -41,7 +41,8 @@ impl Compiler<'_> {
         if let Some(door) = door.as_ref().filter(|_| route.reply.is_some()) {
             self.fits_door(door, &retries);
         }
-        let (prefetch, prefetch_bytes) = (self.prefetch(route, source, &external, &steps), self.prefetch_bytes(source));
+        let has_batches = self.batches(&external, &steps);
+        let (prefetch, prefetch_bytes) = (self.prefetch(route, source, has_batches), self.prefetch_bytes(source));
         if self.waits.ordered {
             self.fits_in_place(route, &retries);
         } else {

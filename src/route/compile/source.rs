@@ -2,21 +2,26 @@
 
 use std::ops::Range;
 
+use crate::diagnostic::codes;
 use crate::diagnostic::yaml::Spanned;
 use crate::endpoint::found::SINGLE_ACTIVE_CONSUMER;
 use crate::endpoint::settings::AmqpSource;
 use crate::endpoint::topology::{Owner, Queue};
 use crate::message::{Field, Text};
+use crate::route::engine::expression::Expression;
+use crate::route::engine::sequence::Sequence;
 use crate::route::kind::{SourceKind, WrittenSource};
 use crate::route::model::Route;
+use crate::route::plan::batcher::row_reader;
 use crate::route::plan::door::Door;
 use crate::route::plan::source::ExternalSource;
+use crate::transform::VARIABLES;
 
 use super::Compiler;
 use super::endpoint::{REPEATED_DELIVERY_LIMIT, quorum};
 use super::stateful::Senders;
 
-/// The size limit of a queue that elects an instance. Its messages have no body.
+/// The size limit of a queue that elects an instance. Its messages are tiny.
 const LOCK_BYTES: usize = 1 << 20;
 
 /// The compiled key `from`.
@@ -54,6 +59,30 @@ impl Compiler<'_> {
         let callers = door.as_ref().and_then(|door| door.callers.as_ref()).map_or(0, Vec::len);
         self.stateful.senders = Senders { callers, at_broker: amqp.is_some() };
         Some(Sources { queue, door, external: external.into_iter().collect::<Option<_>>()? })
+    }
+
+    /// Registers an expression that must tell messages apart, such as a key or the name of a file.
+    pub(crate) fn identifies(&mut self, expression: &Expression, span: &Range<usize>) {
+        let program = expression.program();
+        let is_header_only = VARIABLES.iter().zip(program.uses()).all(|(name, is_used)| !is_used || *name == "headers");
+        let headers: Option<Vec<_>> = program.members("headers").map(|name| name.map(str::to_owned)).collect();
+        if let Some(headers) = headers.filter(|_| is_header_only && !expression.reads_document()) {
+            self.stateful.identifiers.push((span.clone(), headers));
+        }
+    }
+
+    /// Returns whether the route gets files in batches. Reports the identifiers that are the same for all of them.
+    pub(super) fn batches(&mut self, sources: &[ExternalSource], steps: &Sequence) -> bool {
+        let shared = row_reader(steps).and_then(|_| sources.iter().find_map(|source| source.feed.batch_headers()));
+        let Some(shared) = shared else { return false };
+        for (span, headers) in std::mem::take(&mut self.stateful.identifiers) {
+            if headers.iter().all(|name| shared.contains(&name.as_str())) {
+                let message = "the route gets a file in batches, and this value is the same for all of them";
+                let hint = "add `$headers[\"file-lines\"]`, or use `$properties.message_id`";
+                self.error(codes::VALUE_INVALID, &span, message, hint);
+            }
+        }
+        true
     }
 
     fn external(&mut self, written: &WrittenSource, span: &Range<usize>, queue: &str) -> Option<ExternalSource> {

@@ -28,6 +28,8 @@ pub(super) struct Stateful {
     pub(super) is_triggered: bool,
     /// Whether a step saves the state after the sends.
     pub(super) has_cursor: bool,
+    /// The places of the keys and names that depend only on some headers, with these headers.
+    pub(super) identifiers: Vec<(Range<usize>, Vec<String>)>,
     loads: bool,
     gathers: bool,
 }

@@ -65,8 +65,8 @@ pub struct Run<'a> {
     /// The delays that the message has waited for.
     waited: Vec<Text>,
     conversation: Option<Box<Conversation>>,
-    /// Whether the state is saved after the sends.
-    has_cursor: bool,
+    /// The digest of the replies so far, if the state is saved after the sends.
+    fetched: Option<Text>,
     /// Requests to send after the message has been sent.
     later: Vec<Refresh>,
     /// Headers and properties that steps have set, if the route replies.
@@ -124,7 +124,7 @@ impl<'a> Run<'a> {
             whole: None,
             waited,
             conversation: None,
-            has_cursor: false,
+            fetched: None,
             later: Vec::new(),
             written: None,
             reply: None,

@@ -204,6 +204,7 @@ impl Compiled {
         if let Some((cache, name)) = self.cache.as_ref().zip(name) {
             cache.keep(run.ports(), name, answer.clone()).await;
         }
+        run.note_fetched(&answer.body);
         run.keep_answer(&id, answer);
         Ok(flow)
     }

@@ -84,6 +84,7 @@ impl Idempotent {
             let hint = "write `across_callers: true` if they can send the same event, or else `across_callers: false`";
             compiler.no_effect(&self.key.span, "the same key from two callers is no duplicate", hint);
         }
+        compiler.identifies(&key, &self.key.span);
         Some(key)
     }
 }

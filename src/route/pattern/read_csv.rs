@@ -69,6 +69,11 @@ pub struct ReadCsv {
     pub scientific: Option<Spanned<bool>>,
     /// The order of day and month in columns with `"format": "date"`. If omitted, dates must begin with the year.
     pub dates: Option<Spanned<DateOrder>>,
+    /// The first of the hundred years that a year with two digits stands for, such as 1970. If omitted, a year needs
+    /// four digits.
+    pub first_year: Option<Spanned<u16>>,
+    /// The sign or code of the currency that numbers may have before or after their digits, such as `$` or `EUR`.
+    pub currency: Option<Spanned<String>>,
 }
 
 impl Pattern for ReadCsv {
@@ -102,6 +107,16 @@ impl ReadCsv {
         reader.grouping = self.grouping.as_ref().map(|written| written.value);
         reader.scientific = self.scientific.as_ref().is_some_and(|written| written.value);
         reader.dates = self.dates.as_ref().map(|written| written.value);
+        reader.first_year = self.first_year.as_ref().map(|written| written.value);
+        reader.currency = self.currency.as_ref().map(|written| written.value.clone());
+        if let Some(year) = self.first_year.as_ref().filter(|year| !(1000..=9900).contains(&year.value)) {
+            csv_settings::invalid(compiler, &year.span, "this is not a year with four digits", "write `1970`");
+        }
+        if let Some(currency) = &self.currency
+            && !currency.chars().any(|one| !one.is_ascii_digit() && !" +-.,'()".contains(one))
+        {
+            csv_settings::invalid(compiler, &currency.span, "this is not a currency", "write `$` or `EUR`");
+        }
         if let (Some(written), Some(names)) = (&self.columns, &reader.names)
             && let Some(name) = reader.columns.missing(names)
         {
@@ -142,6 +157,8 @@ impl ReadCsv {
             needs("contract", self.grouping.as_ref(), compiler);
             needs("contract", self.scientific.as_ref(), compiler);
             needs("contract", self.dates.as_ref(), compiler);
+            needs("contract", self.first_year.as_ref(), compiler);
+            needs("contract", self.currency.as_ref(), compiler);
         }
         if self.steps.is_none() {
             needs("steps", self.parallel.as_ref(), compiler);

@@ -236,6 +236,7 @@ impl Compiled {
             None => replies.into_iter().next().map(|(_, reply)| reply).unwrap_or_default(),
         };
         run.set(document, self.contract.as_ref())?;
+        run.note_fetched(&run.readable().body.clone());
         Ok(Flow::Continue)
     }
 }

@@ -3,9 +3,10 @@
 use std::io::{self, Read};
 use std::sync::Arc;
 
+use crate::format::Charset;
 use crate::format::csv::{self, Batches, Labels, Reader};
 use crate::message::{Failure, Limits, Message, Stage};
-use crate::route::body::table;
+use crate::route::body::{charset_of, table};
 use crate::route::engine::sequence::Sequence;
 use crate::route::recovery::remaining_parts::MOST_PARTS;
 
@@ -18,6 +19,7 @@ const NEUTRAL: [&str; 7] = ["idempotent", "log", "set", "filter", "throttle", "d
 #[derive(Clone, Debug)]
 pub(crate) struct Batcher {
     reader: Arc<Reader>,
+    labels: Labels,
     limits: Limits,
 }
 
@@ -47,16 +49,17 @@ pub(crate) fn row_reader(steps: &Sequence) -> Option<&Arc<Reader>> {
 }
 
 impl Plan {
-    /// Returns a batcher if the route has a [`row_reader`].
-    pub(crate) fn batcher(&self) -> Option<Batcher> {
-        Some(Batcher { reader: Arc::clone(row_reader(&self.steps)?), limits: self.limits().clone() })
+    /// Returns a batcher for files of a content type, if the route has a [`row_reader`].
+    pub(crate) fn batcher(&self, content_type: Option<&str>) -> Option<Batcher> {
+        let labels = Labels::new(content_type.and_then(charset_of).and_then(Charset::named), None);
+        Some(Batcher { reader: Arc::clone(row_reader(&self.steps)?), labels, limits: self.limits().clone() })
     }
 }
 
 impl Batcher {
     /// Returns batches of at most `rows` rows, in constant memory. The same bytes always produce the same batches.
     pub(crate) fn batches<R: Read>(&self, input: R, rows: usize) -> impl Iterator<Item = Result<Batch, BatchError>> {
-        let (batches, error) = match self.reader.open(input, Labels::default()) {
+        let (batches, error) = match self.reader.open(input, self.labels) {
             Ok(table) => (Some(Batches::new(table, rows.min(MOST_PARTS as usize), &self.limits)), None),
             Err(error) => (None, Some(Err(error))),
         };

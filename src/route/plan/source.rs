@@ -29,9 +29,14 @@ pub(crate) trait Feed: Any + fmt::Debug + fmt::Display + Send + Sync {
         false
     }
 
-    /// Whether the source publishes CSV in [batches](super::batcher) if the route allows it.
-    fn has_batches(&self) -> bool {
-        false
+    /// Returns the headers that all batches of a file share, if the source can publish CSV in [batches](super::batcher).
+    fn batch_headers(&self) -> Option<&'static [&'static str]> {
+        None
+    }
+
+    /// Returns the header with the name of the file, if the source reads files.
+    fn name_header(&self) -> Option<&'static str> {
+        None
     }
 }
 

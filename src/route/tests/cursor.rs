@@ -43,24 +43,28 @@ fn replay_that_fetches_other_items_sends_all_under_other_ids() {
     let ports = Fake::new();
     let mut replayed = tick();
     mark(&mut replayed.message.headers, &r#"{"route":"test","parts":{"items":"2"}}"#.into());
-    for (delivery, items) in [(tick(), "[1,2]"), (replayed, "[3,2]")] {
+    for (delivery, items) in [(tick(), "[1,2]"), (replayed, "[3,2]"), (tick(), "[1,2]")] {
         serve(&ports, items);
         run(POLL, &delivery, &ports).result.unwrap();
     }
     let sent: Vec<_> = ports.sent().into_iter().map(|(_, message)| message).collect();
-    assert_eq!(sent.iter().map(|message| &message.body[..]).collect::<Vec<_>>(), [b"1", b"2", b"3", b"2"]);
+    assert_eq!(sent.iter().map(|message| &message.body[..]).collect::<Vec<_>>(), [b"1", b"2", b"3", b"2", b"1", b"2"]);
     let ids: Vec<_> = sent.iter().map(|message| &message.properties.message_id).collect();
-    assert!(ids[0] != ids[2] && ids[1] == ids[3], "{ids:?}");
+    assert!(ids[0] != ids[2] && ids[..2] == ids[4..], "{ids:?}");
 }
 
 #[test]
 fn requests_for_other_items_get_other_ids() {
-    let (ports, route) = (Fake::new(), POLL.replace("[to:", "[call:"));
+    // The item is only in a header.
+    let steps = "[set: { headers: { item: . } }, call: { amqp: { routing_key: any } }, call:";
+    let (ports, route) = (Fake::new(), POLL.replace("[to:", steps));
     for items in ["[1]", "[2]"] {
         serve(&ports, items);
+        serve(&ports, "{}");
         serve(&ports, "{}");
         run(&route, &tick(), &ports).result.unwrap();
     }
     let calls = ports.called();
-    assert_ne!(calls[1].1.properties.message_id, calls[3].1.properties.message_id);
+    assert_ne!(calls[1].1.properties.message_id, calls[4].1.properties.message_id);
+    assert_ne!(calls[2].1.properties.message_id, calls[5].1.properties.message_id);
 }

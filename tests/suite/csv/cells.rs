@@ -40,6 +40,14 @@ fn cell_gets_the_type_of_its_column() {
         (r#"{"enum": [1, "02"]}"#, "", "1", "1"),
         (r#"{"enum": [1, "02"]}"#, "", "02", r#""02""#),
         (DATE, "", "2026/3/4", r#""2026-03-04""#),
+        (DATE, "", "2026.03.04.", r#""2026-03-04""#),
+        (DATE, "dates: day_first", "04.03.2026 00:00", r#""2026-03-04""#),
+        (DATE, "dates: day_first, first_year: 1970", "04.03.69", r#""2069-03-04""#),
+        (DATE, "dates: day_first, first_year: 1970", "04.03.70", r#""1970-03-04""#),
+        (NUMBER, "", "(19.99)", "-19.99"),
+        (NUMBER, "currency: $, grouping: comma", "-$1,234.50", "-1234.50"),
+        (NUMBER, "currency: $", "($ 5)", "-5"),
+        (NUMBER, "currency: €, decimal: comma", "5,10 €", "5.10"),
         (DATE, "", "20260304", r#""2026-03-04""#),
         (DATE, "dates: day_first", "04.03.2026", r#""2026-03-04""#),
         (DATE, "dates: month_first", "3/4/2026", r#""2026-03-04""#),
@@ -65,7 +73,11 @@ fn doubtful_cell_is_refused_with_its_place() {
         (DATE, "", "31/01/2026", "`dates: day_first`"),
         (DATE, "", "01022026", "no such day"),
         (DATE, "dates: month_first", "31/01/2026", "no such day"),
-        (DATE, "dates: day_first", "01.02.26", "four digits"),
+        (DATE, "dates: day_first", "01.02.26", "`first_year`"),
+        (DATE, "dates: day_first", "01.02.2026 10:00", "expected a date"),
+        (NUMBER, "currency: $", "5 EUR", "`currency: \"EUR\"`"),
+        (NUMBER, "currency: $", "-1$2", "expected a number"),
+        (NUMBER, "", "(-5)", "expected a number"),
     ] {
         route(column, settings).assert_refuses(format!("k;v\n1;{cell}"), &["line 2: column `v`", cell, words]);
     }

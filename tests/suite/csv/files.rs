@@ -91,6 +91,25 @@ fn damaged_or_ambiguous_file_is_refused() {
 }
 
 #[test]
+fn data_is_not_taken_for_a_title_or_a_header() {
+    let typed = Route::reading(ROW, "contract: row");
+    for above in ["sku,price\nA,x\n\n", "Z,1\n"] {
+        typed.assert_refuses(format!("{above}{CLEAN}"), &["line 1", "may be data"]);
+    }
+    let texts = Route::reading(ROW, "");
+    for file in [
+        ",,amount\nNorth,A,x\nSouth,B,y\n",
+        "id,name\n1,Ann\n\n2,Bob,x\n3,Cy,y\n",
+        ",Q1,\nx,1,2\ny,3,4\n",
+        "id,name\r\r\na,Smith, John\r\r\nb,Doe, Jane\r\r\n",
+        "2026-03-04,Rent,-500.00\n",
+    ] {
+        texts.assert_refuses(file, &["set `"]);
+    }
+    assert_eq!(texts.output("Sales\n\nland,2026\nAT,1").as_deref(), Ok(r#"[{"land":"AT","2026":"1"}]"#));
+}
+
+#[test]
 fn legacy_charset_never_garbles_utf8() {
     let route = Route::reading(ROW, "contract: row, charset: windows-1252");
     route.assert_refuses(CLEAN, &["line 2", "is in UTF-8"]);

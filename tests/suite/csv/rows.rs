@@ -76,6 +76,21 @@ fn ignored_totals_keep_the_positions_of_a_replay() {
 }
 
 #[test]
+fn ignored_totals_are_logged() {
+    let ports = Fake::new();
+    Route::new(ROW, &each_row("totals: ignore")).run_on(message("sku;price\nA;1\nИтого;1\n"), &ports);
+    assert_eq!(ports.logged(), ["rows of totals are ignored (1): line 3"]);
+}
+
+#[test]
+fn reason_counts_bad_rows_and_failed_sends_together() {
+    let ports = Fake::new();
+    ports.confirm(Err(Failure::permanent(Kind::Participant, "refused")));
+    let reason = Route::new(ROW, &each_row("")).run_on(message(FILE), &ports).1.expect("has failed").reason;
+    assert!(reason.ends_with("`decimal: comma` (and 3 more failed)"), "{reason}");
+}
+
+#[test]
 fn too_many_rows_send_nothing() {
     let file = format!("sku;price\n{}", "A;1\n".repeat(10_001));
     Route::new(ROW, &each_row("")).assert_refuses(file, &["more than 10000 rows"]);

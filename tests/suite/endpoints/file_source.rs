@@ -113,9 +113,9 @@ async fn marker_releases_all_its_files_once() {
     out.expect(&["a1".to_owned(), "a2".to_owned()]).await;
     stage.until_files("inbox/done", 2).await;
     stage.write("inbox/a.xml", "unfinished");
-    stage.write("inbox/b.ok", "checksum");
+    stage.write("inbox/b.OK", "checksum");
     assert_eq!(text(&out.next().await), "b");
-    assert_eq!(stage.until_files("inbox/done", 4).await["b.ok"], "checksum");
+    assert_eq!(stage.until_files("inbox/done", 4).await["b.OK"], "checksum");
     assert_eq!(names(&stage, "inbox"), ["a.xml", "c.ok"]);
 }
 
@@ -209,6 +209,7 @@ async fn replay_of_a_batch_repeats_only_its_failed_row() {
     let failed = stage.until_files("inbox/failed", 2).await;
     assert!(failed["broken.csv.reason.txt"].starts_with("line 4: "), "{failed:?}");
     daemon.logged("line 5: expected 2 cells").await;
+    until("the letter names its file", async || stage.command(&["dlq", "list", "r"]).stdout.contains("rows.csv")).await;
 
     let corrected = route("complete: rename, batch: 2", &ROWS.replace("{ steps", "{ ragged: true, steps"));
     daemon.stop().await;
@@ -220,6 +221,14 @@ async fn replay_of_a_batch_repeats_only_its_failed_row() {
     assert_eq!((text(&row).as_str(), header(&row, "file-lines")), (r#"{"a":"4","b":""}"#, "4-5"));
     stage.write("inbox/last.csv", "a;b\n6;x\n");
     assert_eq!(text(&out.next().await), r#"{"a":"6","b":"x"}"#);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn batches_follow_the_charset_of_the_source() {
+    let stage = Stage::with(&route("complete: rename, content_type: text/csv;charset=latin1", ROWS), "").await;
+    let (_daemon, mut out) = (stage.start().await, stage.queue("out").await);
+    stage.write("inbox/rows.csv", b"a\nM\xFCsli\n");
+    assert_eq!(text(&out.next().await), r#"{"a":"Müsli"}"#);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -41,6 +41,15 @@ fn wrong_schedules_are_reported_at_their_place() {
 }
 
 #[test]
+fn name_of_a_file_does_not_identify_its_batches() {
+    let write = |name: &str| format!("to: {{ file: {{ folder: out, name: '{name}' }} }}");
+    let names =
+        [r#"$headers["file-name"]"#, r#"$headers["file-name"] + $headers["file-lines"]"#, "$properties.message_id"];
+    let steps = format!("read_csv: {{ steps: [{TO_OUT}] }}, {}", names.map(write).join(", "));
+    assert_eq!(check(&[(FILE, &steps)]).matches("the same for all of them").count(), 1);
+}
+
+#[test]
 fn wrong_files_are_reported_at_their_place() {
     let routes = [
         ("{ file: { folder: in } }", TO_OUT),

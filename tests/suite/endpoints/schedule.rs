@@ -13,6 +13,7 @@ use crate::gateway::participant::{Participant, json};
 use super::stage::{Results, Stage, TO_OUT, text};
 
 const ELECTED: &str = "this instance runs the source";
+const MISSED: &str = "it was missed";
 
 /// Returns the planned second of the next tick.
 async fn tick(out: &mut Results) -> i64 {
@@ -34,6 +35,7 @@ async fn two_instances_publish_each_tick_once() {
         ticks.push(tick(&mut out).await);
     }
     assert_eq!((first.count(ELECTED), second.count(ELECTED)), (1, 0));
+    let first_missed = first.count(MISSED);
     first.stop().await;
     second.logged(ELECTED).await;
     let taken_over = Timestamp::now().as_second();
@@ -41,6 +43,23 @@ async fn two_instances_publish_each_tick_once() {
         ticks.push(tick(&mut out).await);
     }
     assert!(ticks.is_sorted_by(|earlier, later| earlier < later), "{ticks:?}");
+    let has_gap = ticks.windows(2).any(|pair| pair[1] - pair[0] > 1);
+    assert!(!has_gap || first_missed + second.count(MISSED) > 0, "{ticks:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ticks_continue_while_a_reload_waits_for_the_old_route() {
+    let route = |delay| {
+        format!("from: {{ schedule: {{ every: 1s }} }}\nsteps: [delay: {{ for: {delay}, hold: true }}, {TO_OUT}]")
+    };
+    let stage = Stage::with(&route("10s"), "").await;
+    let daemon = stage.start().await;
+    let published = async || metric(&daemon.get("/metrics").await.1, "trunkline_source_items_total", &["published"]);
+    until("two ticks", async || published().await >= 2.0).await;
+    stage.reload(&daemon, "routes/r.yaml", &route("9s")).await;
+    let before = published().await;
+    until("three further ticks", async || published().await >= before + 3.0).await;
+    assert!(daemon.get("/readyz").await.1.contains("waiting"), "the old route has ended");
 }
 
 #[tokio::test(flavor = "multi_thread")]

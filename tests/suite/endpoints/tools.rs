@@ -43,6 +43,9 @@ async fn tests_and_traces_know_the_arguments() {
     stage.write("tick.json", r#"{"planned":"2026-03-02T06:00:00+01:00"}"#);
     let trace = stage.command(&["trace", "r", "tick.json"]).stdout;
     assert!(trace.contains(r#"to file outbox {"name":"report-2026-03-02.json"}"#), "{trace}");
+    stage.write("routes/r.yaml", ROUTE.replace(".planned[:10]", r#"$headers["file-name"]"#));
+    let trace = stage.command(&["trace", "r", "tick.json"]).stdout;
+    assert!(trace.contains("report-tick.json.json"), "{trace}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -51,6 +54,8 @@ async fn doctor_probes_sources_and_targets_and_changes_nothing() {
     let fit = stage.command(&["doctor"]);
     assert_eq!(fit.code, 0, "{fit:?}");
     assert_eq!(std::fs::read_dir(stage.path("inbox")).unwrap().count(), 0);
+    stage.write("inbox/done", "not a folder");
+    assert_eq!(stage.command(&["doctor"]).code, 1);
     stage.write("trunkline.yaml", "file: { root: unmounted }");
     let unfit = stage.command(&["doctor"]);
     let text = format!("{}{}", unfit.stdout, unfit.stderr);

@@ -4,7 +4,7 @@
 //! of a part does not identify it. If it did, a new item would count as sent, and the cursor would pass it.
 
 use crate::format::json;
-use crate::message::Message;
+use crate::message::{Message, Text};
 use crate::route::identity::digest_of;
 use crate::route::recovery::progress::derived_id;
 
@@ -13,18 +13,24 @@ use super::parts::Parts;
 use super::variables::STATE;
 
 impl Run<'_> {
-    /// Processes all parts in each attempt, and identifies them by their content.
+    /// Processes all parts in each attempt, and identifies them by what it has fetched.
     pub(crate) fn follow_cursor(&mut self) {
-        self.has_cursor = true;
+        self.fetched = Some(Text::new());
         self.parts = self.profile.divides.then(|| Parts::resume(None));
     }
 
-    /// Returns the digest of the current body and the cursor, if the route has one.
+    /// Makes all further ids depend on a reply. An item can reach its target in a path or a header, and not in the body.
+    pub(crate) fn note_fetched(&mut self, reply: &[u8]) {
+        if let Some(fetched) = &mut self.fetched {
+            *fetched = digest_of([fetched.as_bytes(), reply]).into();
+        }
+    }
+
+    /// Returns the digest of the replies, the current body and the cursor, if the route has one.
     pub(super) fn content_digest(&self) -> Option<String> {
-        self.has_cursor.then(|| {
-            let cursor = self.variables[STATE].as_ref().map(json::compact).unwrap_or_default();
-            digest_of([&self.readable().body[..], cursor.as_bytes()])
-        })
+        let fetched = self.fetched.as_ref()?;
+        let cursor = self.variables[STATE].as_ref().map(json::compact).unwrap_or_default();
+        Some(digest_of([fetched.as_bytes(), &self.readable().body[..], cursor.as_bytes()]))
     }
 
     /// Makes the id of an outgoing message depend on its content, unless a step has chosen the id.

@@ -69,6 +69,8 @@ pub(super) struct Parts {
     at: Option<Text>,
     /// Failures of parts after which the message continues.
     passed: Vec<Failure>,
+    /// The number of failed parts that another failure of their step stands for.
+    further: usize,
     /// The steps with such parts. Their outcome does not change the reply.
     taps: BTreeSet<Text>,
 }
@@ -97,7 +99,7 @@ impl<'a> Run<'a> {
             whole: self.whole.clone(),
             waited: self.waited.clone(),
             conversation: None,
-            has_cursor: self.has_cursor,
+            fetched: self.fetched.clone(),
             later: Vec::new(),
             written: self.written.clone(),
             reply: None,
@@ -113,6 +115,7 @@ impl<'a> Run<'a> {
         self.reply_headers = fork.reply_headers;
         self.step = fork.step;
         self.whole = fork.whole;
+        self.fetched = fork.fetched;
         self.written = fork.written;
         self.sends.extend(fork.sends);
         self.later.extend(fork.later);
@@ -192,6 +195,7 @@ impl<'a> Run<'a> {
         }
         let parts = self.parts.get_or_insert_default();
         parts.failed.entry(step.clone()).or_default().extend(failed.iter().map(|(position, _)| *position));
+        parts.further += failed.len() - 1;
         let failure = worst(failed.into_iter().map(|(_, failure)| failure).collect());
         if how.goes_on {
             parts.passed.extend(failure.map(|failure| failure.in_step(&step)));
@@ -279,10 +283,12 @@ impl Parts {
             }
             failures.push(failure);
         }
-        match worst(failures) {
-            Some(failure) => Err(Failure { left: self.left().write(route), ..failure }),
-            None => Ok(()),
+        let more = self.further + failures.len().saturating_sub(1);
+        let Some(mut failure) = worst(failures) else { return Ok(()) };
+        if more > 0 {
+            failure.reason = format!("{} (and {more} more failed)", failure.reason);
         }
+        Err(Failure { left: self.left().write(route), ..failure })
     }
 
     /// Sends all messages, and returns the failures. The reply waits only for the messages outside of taps.
@@ -319,13 +325,8 @@ impl Parts {
 /// Returns the failure that decides about the message. A transient one comes first, so that the failed parts are
 /// retried, and an unavailable endpoint before that, so that this costs no attempt.
 fn worst(failures: Vec<Failure>) -> Option<Failure> {
-    let more = failures.len().saturating_sub(1);
     let first = |is: fn(&Failure) -> bool| failures.iter().position(is);
     let at = first(|failure| failure.unavailable).or_else(|| first(|failure| failure.class == Class::Transient));
     let at = at.or_else(|| first(|failure| failure.kind == Kind::Unknown)).unwrap_or_default();
-    let mut failure = failures.into_iter().nth(at)?;
-    if more > 0 {
-        failure.reason = format!("{} (and {more} more failed)", failure.reason);
-    }
-    Some(failure)
+    failures.into_iter().nth(at)
 }

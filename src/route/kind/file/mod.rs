@@ -1,5 +1,6 @@
 //! The source and the target `file`.
 
+pub(crate) mod headers;
 mod names;
 mod source;
 mod target;

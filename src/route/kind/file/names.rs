@@ -1,5 +1,6 @@
 //! The names of files: those that a source takes, their markers, and those that a target may write.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use glob::{MatchOptions, Pattern};
@@ -12,6 +13,8 @@ pub(crate) const REASON_SUFFIX: &str = ".reason.txt";
 const HIDDEN: [&str; 2] = [".", "~$"];
 /// The ends of files that are still being written, and of our own explanations.
 const UNFINISHED: [&str; 6] = [".part", ".partial", ".filepart", ".tmp", ".crdownload", REASON_SUFFIX];
+const ANY_CASE: MatchOptions =
+    MatchOptions { case_sensitive: false, require_literal_separator: false, require_literal_leading_dot: false };
 
 /// The patterns of the names that a source takes.
 #[derive(Clone, Debug)]
@@ -21,21 +24,60 @@ impl Names {
     /// Whether the source takes a file. Letter case is ignored, because Windows ignores it.
     pub(crate) fn matches(&self, name: &str) -> bool {
         let lowercase = name.to_ascii_lowercase();
-        let options = MatchOptions { case_sensitive: false, ..MatchOptions::new() };
         !HIDDEN.iter().any(|start| name.starts_with(start))
             && !UNFINISHED.iter().any(|end| lowercase.ends_with(end))
-            && self.0.iter().any(|pattern| pattern.matches_with(name, options))
+            && self.0.iter().any(|pattern| pattern.matches_with(name, ANY_CASE))
     }
 
-    /// Whether these patterns obviously match all names of one of the others.
-    pub(crate) fn covers(&self, other: &Self) -> bool {
-        other.0.iter().any(|pattern| self.matches(pattern.as_str()) || self.0.contains(pattern))
+    /// Whether some name matches both.
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        self.0.iter().any(|one| other.0.iter().any(|other| intersects(&tokens(one), &tokens(other))))
     }
 
     /// Whether a pattern matches every name.
     pub(crate) fn is_all(&self) -> bool {
         self.0.iter().any(|pattern| pattern.as_str() == "*")
     }
+}
+
+/// Splits a pattern into `*` and the patterns of single characters.
+fn tokens(pattern: &Pattern) -> Vec<&str> {
+    let mut rest = pattern.as_str();
+    let tokens = std::iter::from_fn(|| {
+        // The first member of a class can be `]`.
+        let start = if rest.starts_with("[!") { 3 } else { 2 };
+        let length = match rest.chars().next()? {
+            '[' => rest.char_indices().skip(start).find(|(_, one)| *one == ']')?.0 + 1,
+            one => one.len_utf8(),
+        };
+        let token;
+        (token, rest) = rest.split_at(length);
+        Some(token)
+    });
+    tokens.collect()
+}
+
+/// Whether some text matches two lists of tokens.
+fn intersects(one: &[&str], other: &[&str]) -> bool {
+    let (mut open, mut seen) = (vec![(0, 0)], BTreeSet::new());
+    while let Some((here, there)) = open.pop() {
+        match (one.get(here), other.get(there)) {
+            _ if !seen.insert((here, there)) => {}
+            (None, None) => return true,
+            (Some(&"*"), Some(_)) | (Some(_), Some(&"*")) => open.extend([(here + 1, there), (here, there + 1)]),
+            (Some(&"*"), None) => open.push((here + 1, there)),
+            (None, Some(&"*")) => open.push((here, there + 1)),
+            (Some(one), Some(other)) if share_character(one, other) => open.push((here + 1, there + 1)),
+            _ => {}
+        }
+    }
+    false
+}
+
+fn share_character(one: &str, other: &str) -> bool {
+    let matches = |token, text: &str| Pattern::new(token).is_ok_and(|token| token.matches_with(text, ANY_CASE));
+    let mut candidates = one.chars().chain(other.chars()).chain(' '..='~').map(String::from);
+    candidates.any(|text| matches(one, &text) && matches(other, &text))
 }
 
 impl fmt::Display for Names {
@@ -61,12 +103,13 @@ impl Marker {
         is_valid.then(|| Self { before: before.to_owned(), after: after.to_owned(), is_stem: text.contains("{stem}") })
     }
 
-    /// Returns the name of a file's marker; `None` if the file is a marker itself.
-    pub(crate) fn of(&self, name: &[u8]) -> Option<Vec<u8>> {
-        let (before, after) = (self.before.as_bytes(), self.after.as_bytes());
-        let is_marker = name.starts_with(before) && name.ends_with(after);
+    /// Returns the names of a file's marker: as written, in upper case and in lower case. A marker itself has none.
+    pub(crate) fn of(&self, name: &[u8]) -> impl Iterator<Item = Vec<u8>> {
+        let spellings = [<[u8]>::to_vec, <[u8]>::to_ascii_uppercase, <[u8]>::to_ascii_lowercase];
+        let forms = spellings.map(|spell| (spell(self.before.as_bytes()), spell(self.after.as_bytes())));
+        let is_marker = forms.iter().any(|(before, after)| name.starts_with(before) && name.ends_with(after));
         let middle = if self.is_stem { split_extension(name).0 } else { name };
-        (!is_marker).then(|| [before, middle, after].concat())
+        forms.into_iter().filter(move |_| !is_marker).map(move |(before, after)| [&before, middle, &after].concat())
     }
 }
 
@@ -92,4 +135,27 @@ pub(super) fn flaw(name: &str) -> Option<&'static str> {
     ]
     .into_iter()
     .find_map(|(applies, flaw)| applies.then_some(flaw))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_overlap_if_a_name_matches_both() {
+        let names = |pattern| Names(vec![Pattern::new(pattern).unwrap()]);
+        for (one, other, expected) in [
+            ("order*", "*.json", true),
+            ("*.XML", "a?.xml", true),
+            ("[a-m]*", "[!a-l]x", true),
+            ("[]]ä", "?ä", true),
+            ("*.xml", "*.json", false),
+            ("order*", "invoice*", false),
+            ("[0-9]*", "[!0-9]*", false),
+            ("a?", "a", false),
+        ] {
+            assert_eq!(names(one).overlaps(&names(other)), expected, "{one} {other}");
+            assert_eq!(names(other).overlaps(&names(one)), expected, "{other} {one}");
+        }
+    }
 }

@@ -12,15 +12,17 @@ use crate::diagnostic::codes;
 use crate::diagnostic::yaml::Spanned;
 use crate::endpoint::SHORT_STRING;
 use crate::endpoint::settings::parse_duration;
+use crate::format::Charset;
 use crate::message::Text;
+use crate::route::body::charset_of;
 use crate::route::compile::Compiler;
 use crate::route::kind::SourceKeys;
 use crate::route::notation::spell;
 use crate::route::plan::source::Feed;
 use crate::route::recovery::remaining_parts::MOST_PARTS;
 
-use super::Folder;
 use super::names::{Marker, Names};
+use super::{Folder, headers};
 
 const DEFAULT_MARKER: &str = "{name}.ok";
 const DEFAULT_QUIET: Duration = Duration::from_secs(10);
@@ -53,7 +55,7 @@ pub(crate) struct FileSource {
     #[serde(default)]
     every: Option<Spanned<String>>,
     /// The content type of the files, such as `application/json; charset=windows-1252`. If omitted, the extensions
-    /// `.json`, `.xml`, `.csv` and `.tsv` decide. Batches of CSV rows ignore it: `read_csv` has their `charset`.
+    /// `.json`, `.xml`, `.csv` and `.tsv` decide.
     #[serde(default)]
     content_type: Option<Spanned<String>>,
     /// The most rows in a batch of a CSV file, from 1 to 10000; 250 if omitted.
@@ -125,8 +127,8 @@ impl SourceKeys for FileSource {
             let hint = format!("write a number from 1 to {MOST_PARTS}");
             compiler.error(codes::VALUE_INVALID, &batch.span, format!("{} is out of range", batch.value), hint);
         }
-        if let Some(kind) = self.content_type.as_ref().filter(|kind| kind.len() > SHORT_STRING || !kind.contains('/')) {
-            let message = format!("`{}` is not a content type", kind.value);
+        if let Some(kind) = self.content_type.as_ref().filter(|kind| !is_content_type(kind)) {
+            let message = format!("`{}` is not a content type with a known charset", kind.value);
             compiler.error(codes::VALUE_INVALID, &kind.span, message, "write a type such as `application/xml`");
         }
         Some(Box::new(FileFeed {
@@ -184,6 +186,12 @@ impl FileSource {
     }
 }
 
+fn is_content_type(text: &str) -> bool {
+    text.len() <= SHORT_STRING
+        && text.contains('/')
+        && charset_of(text).is_none_or(|name| Charset::named(name).is_some())
+}
+
 fn time(written: Option<&Spanned<String>>, default: Duration, compiler: &mut Compiler<'_>) -> Option<Duration> {
     let Some(written) = written else { return Some(default) };
     let time = parse_duration(written).filter(|time| (SHORTEST_TIME..=LONGEST_TIME).contains(time));
@@ -217,7 +225,11 @@ impl Feed for FileFeed {
         ]
     }
 
-    fn has_batches(&self) -> bool {
-        true
+    fn batch_headers(&self) -> Option<&'static [&'static str]> {
+        Some(&[headers::NAME, headers::MODIFIED])
+    }
+
+    fn name_header(&self) -> Option<&'static str> {
+        Some(headers::NAME)
     }
 }

@@ -44,8 +44,9 @@ impl FileWrite {
 impl TargetKeys for FileTarget {
     fn compile(&self, compiler: &mut Compiler<'_>) -> Option<Box<dyn TargetOperation>> {
         let folder = Folder::compile(&self.folder, compiler);
-        let name = compiler.expression_of_document(&self.name, Wanted::Text("name"));
-        Some(Box::new(FileWrite { folder: folder?, name: name? }))
+        let name = compiler.expression_of_document(&self.name, Wanted::Text("name"))?;
+        compiler.identifies(&name, &self.name.span);
+        Some(Box::new(FileWrite { folder: folder?, name }))
     }
 }
 

@@ -36,7 +36,10 @@ pub(super) fn zone(name: &str) -> Result<TimeZone, String> {
 impl Timetable {
     /// Parses a cron expression. Refuses one that never matches, such as February 30.
     pub(crate) fn cron(expression: &str, zone: TimeZone) -> Result<Self, String> {
-        let parser = CronParser::builder().year(Year::Disallowed).fixed_time_rule(FixedTimeRule::NoWildcard).build();
+        // As in a crontab, a day must match both day fields if one of them begins with `*`.
+        let has_wildcard = expression.split_whitespace().rev().step_by(2).take(2).any(|field| field.starts_with('*'));
+        let parser = CronParser::builder().year(Year::Disallowed).fixed_time_rule(FixedTimeRule::NoWildcard);
+        let parser = parser.dom_and_dow(has_wildcard).build();
         let cron = parser.parse(expression).map_err(|error| error.to_string())?;
         let timetable = Self::Cron { cron: Box::new(cron), written: expression.to_owned(), zone };
         timetable.next_after(Timestamp::UNIX_EPOCH).map(|_| timetable).ok_or_else(|| "no day matches it".to_owned())
@@ -149,6 +152,14 @@ mod tests {
                     assert_eq!(timetable.next_after(time), expected, "{expression} in {name} after {time}");
                 }
             }
+        }
+    }
+
+    #[test]
+    fn day_fields_combine_as_in_a_crontab() {
+        for (expression, days) in [("0 0 */2 * MON", &["09"][..]), ("0 0 3 * MON", &["02", "03", "09"])] {
+            let times = between(&cron(expression, "UTC"), "2026-03-01T12:00Z", "2026-03-15T00:00Z", 9);
+            assert_eq!(times.iter().filter_map(|time| time.get(8..10)).collect::<Vec<_>>(), days);
         }
     }
 

@@ -45,6 +45,11 @@ impl Rows {
         let read = table::read(run.readable(), &self.reader, most, limits);
         let (header, records) = read.map_err(|failure| run.name_author(failure))?;
         let sheet = Sheet { header, records, contract: self.contract.as_ref(), limits, author: run.author() };
+        let ignored: Vec<_> = sheet.records.iter().filter(|record| sheet.header.ignores(record)).map(name).collect();
+        if let Some(first) = ignored.get(..ignored.len().min(MAX_VIOLATIONS)).filter(|first| !first.is_empty()) {
+            let text = format!("rows of totals are ignored ({}): {}", ignored.len(), first.join(", "));
+            run.ports().log(tracing::Level::INFO, &run.original().properties, &text);
+        }
         let result = match &self.each {
             Some(each) => sheet.in_parts(each, run).await,
             None => sheet.array().and_then(|rows| run.set(rows, None)),

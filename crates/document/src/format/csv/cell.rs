@@ -35,8 +35,12 @@ pub(super) enum CellError {
     Point,
     #[error("a spreadsheet may have rounded a long number; export the column as text, or set `scientific: true`")]
     Rounded,
-    #[error("expected a date with four digits for the year, such as `2026-01-31`")]
+    #[error("the number has a currency that the route does not state; set `currency: \"{0}\"`")]
+    Currency(String),
+    #[error("expected a date such as `2026-01-31`; give the column the type `string` for other forms")]
     Date,
+    #[error("the year has two digits; set `first_year`, such as 1970 for the years from 1970 to 2069")]
+    Century,
     #[error("the order of day and month is not stated; set `dates: day_first` or `dates: month_first`")]
     DateOrder,
     #[error("the calendar has no such day; check the setting `dates`")]
@@ -74,7 +78,7 @@ impl Converter<'_> {
         let has_fractions = types.contains(&Type::Fraction);
         let attempts = [
             (has_fractions || types.contains(&Type::Integer)).then(|| self.number(text, has_fractions)),
-            types.contains(&Type::Date).then(|| date::read(text, self.reader.dates)),
+            types.contains(&Type::Date).then(|| date::read(text, self.reader.dates, self.reader.first_year)),
             types.contains(&Type::Boolean).then(|| boolean(text)),
         ];
         attempts.into_iter().flatten().min_by_key(Result::is_err).unwrap_or_else(|| Ok(Value::from(text)))
@@ -82,6 +86,7 @@ impl Converter<'_> {
 
     fn number(&self, text: &str, has_fractions: bool) -> Result<Value, CellError> {
         let Reader { decimal, grouping, .. } = *self.reader;
+        let text = &*number::without_currency(text, self.reader.currency.as_deref())?;
         // Regions with decimal commas use another delimiter than the comma.
         let is_point_clear = has_fractions && self.delimiter == Delimiter::default();
         if decimal.is_none() && grouping.is_none() && !is_point_clear && number::has_ambiguous_point(text) {

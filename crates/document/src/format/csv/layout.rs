@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use crate::message::Violation;
 
-use super::record::{Parser, Record};
+use super::record::{Cell, Parser, Record};
 use super::{Columns, Delimiter, Reader, header, in_line};
 
 /// The number of records that are examined, including empty ones.
@@ -45,11 +45,16 @@ impl Layout {
             return Err(in_line(line, RULE, message));
         };
         if let Some((above, [found, ..])) = sample.records.split_at_checked(sample.header)
-            && let Some(row) = above.iter().find(|record| !is_title(record, found))
+            && let Some(row) = data_among(above, found, &reader.columns)
         {
             let skipped = found.line - 1;
             let message = format!("this line is above the header, but may be data; set `skip_lines: {skipped}` if not");
             return Err(in_line(row.line, header::RULE, message));
+        }
+        if let ([only], None, true) = (sample.table(), &reader.names, reader.columns.is_empty())
+            && only.filled().any(|text| is_figure(text) && text.contains(['.', ',', '/', '-']))
+        {
+            return Err(in_line(only.line, header::RULE, "the only row seems to be data, not a header; set `columns`"));
         }
         Ok(Self { delimiter: sample.delimiter, titles: sample.header })
     }
@@ -91,11 +96,46 @@ fn with_names(records: &[Record], columns: &Columns) -> Option<usize> {
 /// has filled the title's row with empty cells.
 fn below_title(records: &[Record]) -> Option<usize> {
     (1..records.len()).find(|at| {
-        let Some((above @ [.., last], table @ [header, _, ..])) = records.split_at_checked(*at) else { return false };
-        let is_padded = |title: &Record| title.cells.len() > 2 && title.filled().count() == 1;
-        let is_apart = last.last_line() + 1 < header.line || above.iter().all(is_padded);
-        is_apart && is_regular(table) && above.iter().all(|title| is_title(title, header))
+        let Some((above @ [.., last], table @ [header, row, ..])) = records.split_at_checked(*at) else { return false };
+        let is_single = |title: &Record| title.filled().count() == 1;
+        let is_padded = |title: &Record| is_single(title) && title.cells.len() > 2 && !is_filled(title.cells.last());
+        // Two cells can also be a narrow table, so they need more evidence.
+        let is_heading = above.iter().all(|title| is_single(title) && is_filled(title.cells.first()));
+        let has_names = !header.filled().any(is_figure) && (above.iter().all(is_single) || !is_apart(header, row));
+        (is_apart(last, header) || above.iter().all(is_padded))
+            && (is_heading || has_names)
+            && is_regular(table)
+            && above.iter().all(|title| is_title(title, header))
     })
+}
+
+/// Returns a record above the header that may belong to a table.
+fn data_among<'r>(above: &'r [Record], header: &Record, columns: &Columns) -> Option<&'r Record> {
+    let is_adjacent = above.last().is_some_and(|last| !is_apart(last, header));
+    above.iter().find(|record| {
+        let is_header = known_names(record, columns) > 1;
+        let is_row = is_adjacent && record.filled().nth(1).is_some_and(is_amount);
+        is_header || is_row || !is_title(record, header)
+    })
+}
+
+/// Whether an empty row separates two records.
+fn is_apart(upper: &Record, lower: &Record) -> bool {
+    upper.last_line() + 1 < lower.line
+}
+
+fn is_filled(cell: Option<&Cell>) -> bool {
+    cell.is_some_and(|cell| !cell.trimmed().is_empty())
+}
+
+/// Whether a text is a number, a date or a time.
+fn is_figure(text: &str) -> bool {
+    text.contains(|one: char| one.is_ascii_digit()) && !text.contains(char::is_alphabetic)
+}
+
+/// Whether a text is a number, and not a date or a time.
+fn is_amount(text: &str) -> bool {
+    text.replace(',', ".").parse::<f64>().is_ok()
 }
 
 /// Chooses the delimiter that produces the most names of the contract.

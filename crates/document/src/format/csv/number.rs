@@ -1,5 +1,7 @@
 //! Reads numbers in regional forms. Every written digit of the fraction is kept.
 
+use std::borrow::Cow;
+
 use crate::message::Number;
 
 use super::cell::CellError;
@@ -28,6 +30,30 @@ pub(super) fn read(text: &str, decimal: DecimalMark, grouping: Option<Grouping>)
         let settings: Vec<_> = fitting.map(|(.., settings)| *settings).collect();
         if settings.is_empty() { CellError::Number } else { CellError::Marks(settings.join(", or ")) }
     })
+}
+
+/// Removes the currency that the route states, and turns the parentheses of accounting into a minus sign.
+pub(super) fn without_currency<'t>(text: &'t str, currency: Option<&str>) -> Result<Cow<'t, str>, CellError> {
+    let is_digit = |one: char| one.is_ascii_digit();
+    if text.starts_with(is_digit) && text.ends_with(is_digit) {
+        return Ok(text.into());
+    }
+    let around = currency.and_then(|currency| text.split_once(currency));
+    let around = around.filter(|(before, after)| !before.contains(is_digit) || !after.contains(is_digit));
+    let bare = around.map_or_else(|| text.to_owned(), |(before, after)| [before.trim(), after.trim()].concat());
+    let (sign, digits) = match bare.trim().strip_prefix('(').and_then(|inner| inner.strip_suffix(')')) {
+        Some(inner) => ("-", inner.trim()),
+        None => bare.trim().strip_prefix('-').map_or(("", bare.trim()), |rest| ("-", rest.trim())),
+    };
+    let (before, after) = (digits.split(is_digit).next(), digits.rsplit(is_digit).next());
+    match before.into_iter().chain(after).map(str::trim).find(|mark| is_currency(mark)) {
+        Some(mark) if digits.contains(is_digit) => Err(CellError::Currency(mark.to_owned())),
+        _ => Ok([sign, digits].concat().into()),
+    }
+}
+
+fn is_currency(mark: &str) -> bool {
+    mark.ends_with(['$', '€', '£', '¥', '₹']) || (mark.len() == 3 && mark.bytes().all(|byte| byte.is_ascii_uppercase()))
 }
 
 /// Whether a text is a number both with a decimal point and with a point between thousands, such as `1.234`.

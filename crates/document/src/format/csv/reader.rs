@@ -45,6 +45,10 @@ pub struct Reader {
     pub scientific: bool,
     /// The order of day and month.
     pub dates: Option<DateOrder>,
+    /// The first of the hundred years that two digits stand for.
+    pub first_year: Option<u16>,
+    /// The sign or code that a number may have.
+    pub currency: Option<String>,
 }
 
 /// The statements of a message about its body.
@@ -90,6 +94,8 @@ impl Reader {
             grouping: None,
             scientific: false,
             dates: None,
+            first_year: None,
+            currency: None,
         }
     }
 

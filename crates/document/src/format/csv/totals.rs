@@ -3,26 +3,20 @@
 use super::Record;
 
 /// The labels of such a row in common languages.
-const LABELS: [&str; 12] = [
-    "total",
-    "totals",
-    "subtotal",
-    "grand total",
-    "sum",
-    "summe",
-    "gesamt",
-    "gesamtergebnis",
-    "totale",
-    "totaal",
-    "合计",
-    "合計",
-];
+const LABELS: &str = "total, totals, subtotal, sub-total, grand total, sum, summe, gesamt, gesamtsumme, zwischensumme, \
+    endsumme, gesamtergebnis, total général, sous-total, total general, totale, totale complessivo, totaal, eindtotaal, \
+    razem, celkem, итого, всего, 合计, 合計, 总计, 総計, 小计, 小計";
 
 /// Whether a record has such a label, and then only figures. Its place does not count, so batches have the same result.
 pub(super) fn has_totals(record: &Record) -> bool {
     let mut cells = record.filled().peekable();
-    let is_label = |text: &str| LABELS.iter().any(|label| label.eq_ignore_ascii_case(text.trim_end_matches(':')));
-    cells.next().is_some_and(is_label)
-        && cells.peek().is_some()
+    let Some(first) = cells.next() else { return false };
+    cells.peek().is_some()
         && cells.all(|text| !text.contains(char::is_alphabetic))
+        && first.contains(char::is_alphabetic)
+        && is_label(&first.trim_end_matches(':').to_lowercase())
+}
+
+fn is_label(text: &str) -> bool {
+    LABELS.split(", ").any(|label| label == text)
 }
