@@ -1,7 +1,7 @@
 # All commands of the project. The scripts are in scripts/.
 
 .PHONY: bench chaos chaos-cluster chaos-files chaos-requests chaos-webhooks corpora deb demo hostile-clients install \
-  interop rabbitmq4 record-release schemathesis test
+  interop jq-differential rabbitmq4 record-release schemathesis test
 
 # Build the program and install it with shell completions: for the current user, or below PREFIX.
 install:
@@ -70,6 +70,12 @@ interop:
 corpora:
 	@test -d "$(UBL)/xsd" || { echo "set UBL to the folder of UBL 2.1, which has xsd/ and xml/" >&2; exit 2; }
 	@TRUNKLINE_TEST_UBL="$$(realpath "$(UBL)")" cargo test --workspace --lib --test suite -- --ignored ubl_
+
+# Compare mappings with jq 1.8, for 10,000 generated programs: make jq-differential JQ=/usr/local/bin/jq
+JQ ?= jq
+jq-differential:
+	@"$(JQ)" --version | grep -q '^jq-1\.8' || { echo "set JQ to the program jq in version 1.8" >&2; exit 2; }
+	@TRUNKLINE_TEST_JQ="$(JQ)" cargo test --workspace --lib -- --ignored lang::tests::jq
 
 # Install and start the required tools, then check format, lints and docs, and run the tests. INTEROP=1 adds
 # the tests of `make interop`.

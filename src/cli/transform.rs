@@ -5,8 +5,10 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use crate::config::{Environment, Fingerprint, Project, Settings};
-use crate::diagnostic::did_you_mean;
-use crate::message::Value;
+use crate::diagnostic::{codes, did_you_mean};
+use crate::endpoint::{BrokerAddress, Delivery, Tag};
+use crate::message::{Message, Text, Value};
+use crate::route::engine::variables;
 use crate::transform::VARIABLES;
 
 use super::watch::until_changed;
@@ -37,7 +39,8 @@ fn seen(dir: &Path, file: &Path) -> (Fingerprint, Option<(u64, Option<SystemTime
 }
 
 pub(super) fn run(dir: &Path, name: &str, file: &Path) -> Exit {
-    let project = Project::load(dir, &Environment::of_process());
+    let mut project = Project::load(dir, &Environment::of_process());
+    project.diagnostics.retain(|one| one.code != codes::PROJECT_EMPTY);
     let Some(transform) = project.transforms.get(name) else {
         if let Some(end) = output::refuse_broken(&project) {
             return end;
@@ -55,7 +58,10 @@ pub(super) fn run(dir: &Path, name: &str, file: &Path) -> Exit {
         Ok(document) => document,
         Err(violations) => return output::violations(file, &violations),
     };
-    let variables = vec![Value::Null; VARIABLES.len()];
+    let message = Message { body: body.clone(), ..Message::default() };
+    let delivery = Delivery { tag: Tag(1), redelivered: false, address: BrokerAddress::queue(Text::new()), message };
+    let value = |name| if name == "message" { variables::message(&delivery, SystemTime::now()) } else { Value::Null };
+    let variables = VARIABLES.map(value);
     let mapped = match transform.run(&document, &variables, limits) {
         Ok(mapped) => mapped,
         Err(failure) => {

@@ -44,6 +44,22 @@ fn transforms_a_document() {
 }
 
 #[test]
+fn transform_knows_the_time_and_needs_no_route() {
+    let folder = tempfile::tempdir().expect("makes a folder");
+    let run = |map: &str| {
+        let transform = format!("from: any\nto: any\nmap: {map}");
+        for (name, file, text) in [("schemas", "any.json", "{}"), ("transforms", "stamp.yaml", &transform)] {
+            std::fs::create_dir_all(folder.path().join(name)).expect("makes a folder");
+            std::fs::write(folder.path().join(name).join(file), text).expect("is writable");
+        }
+        trunkline().folder(folder.path()).args(["transform", "stamp", "-"]).input("{}").run()
+    };
+    assert_eq!(run("$message.received > 1700000000").stdout, "true\n");
+    let refused = run("now");
+    assert!(refused.stderr.contains("TL303") && !refused.stderr.contains("TL503"), "{refused:?}");
+}
+
+#[test]
 fn a_schema_outside_a_project_finds_what_it_includes() {
     let folder = tempfile::tempdir().expect("makes a folder");
     std::fs::create_dir(folder.path().join("orders")).expect("makes a folder");

@@ -1,4 +1,4 @@
-//! The mapping language: the part of jq that always terminates, compiled to our own tree.
+//! The mapping language: jq with a limit on its steps, compiled to our own tree.
 //!
 //! `jaq-core` provides the lexer and the parser; everything after that is our own. Every accepted program ends on every
 //! input: there is no recursion and no infinite generator, and steps, depth and sizes are limited. Numbers are exact.

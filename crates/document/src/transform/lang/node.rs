@@ -130,6 +130,7 @@ pub(crate) enum Special {
     MaxBy,
     Del,
     GetPath,
+    Recurse,
     Walk,
     Error,
     Combinations,

@@ -258,7 +258,7 @@ const NEVER_FAIL: [&str; 17] = [
 fn takes(name: &str) -> Option<&'static [&'static str]> {
     Some(match name {
         "utf8bytelength" | "fromjson" | "startswith" | "endswith" | "trim" | "ltrim" | "rtrim" | "ascii_downcase"
-        | "ascii_upcase" | "explode" | "split" | "fromdateiso8601" | "strptime" => &["string"],
+        | "ascii_upcase" | "explode" | "split" | "fromdateiso8601" | "strptime" | "md5" | "sha256" => &["string"],
         "floor" | "ceil" | "round" | "trunc" | "rint" | "decimal" | "fabs" | "sqrt" | "cbrt" | "exp" | "log" => {
             &["number"]
         }
@@ -286,7 +286,7 @@ fn gives(name: &str, input: &Shape) -> Shape {
         "type" => Shape::one_of(input.types().into_iter().map(Text::borrowed), None),
         "tostring" if input.types() == ["string"] => input.clone(),
         "tostring" | "tojson" | "trim" | "ltrim" | "rtrim" | "ascii_downcase" | "ascii_upcase" | "implode" | "join"
-        | "todateiso8601" | "strftime" => Shape::text(),
+        | "todateiso8601" | "strftime" | "strflocaltime" | "md5" | "sha256" => Shape::text(),
         "tonumber" => match (&input.text, input.number.clone()) {
             (None, number) => Shape { number, ..Shape::default() },
             _ => Shape::number(),

@@ -69,7 +69,7 @@ pub(crate) fn encode(run: &Run<'_>, format: Format, value: &Value) -> Flow<Text>
         Format::Base64 => STANDARD.encode(plain(run, value, false)?),
         Format::Base64d => {
             let text = plain(run, value, false)?;
-            let bytes = STANDARD_NO_PAD.decode(text.trim_end_matches('='));
+            let bytes = STANDARD_NO_PAD.decode(text.replace([' ', '\t', '\r', '\n'], "").trim_end_matches('='));
             let bytes = bytes.map_err(|_| fail("the string is not base64"))?;
             String::from_utf8(bytes).map_err(|_| fail("the decoded bytes are not UTF-8"))?
         }

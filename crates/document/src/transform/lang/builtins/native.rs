@@ -4,6 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use bigdecimal::RoundingMode;
+use jiff::tz::TimeZone;
+use md5::Md5;
+use sha2::{Digest, Sha256};
 
 use crate::message::{Number, Text, Value};
 use crate::transform::lang::eval::run::Run;
@@ -171,16 +174,17 @@ pub(crate) const ALL: &[Native] = &[
     native("fmax", 2, |_, _, args| doubles(args, f64::max)),
     native("fmod", 2, |_, _, args| doubles(args, |a, b| a % b)),
     native("copysign", 2, |_, _, args| doubles(args, f64::copysign)),
-    native("fromdateiso8601", 0, |_, v, _| time::from_iso8601(text(v)?)),
-    native("todateiso8601", 0, |_, v, _| time::to_iso8601(v)),
-    native("strftime", 1, |run, v, args| {
-        let format = text(arg(args, 0))?;
-        run.charge_text(format.len(), format.len())?;
-        time::format(run, v, format)
-    }),
-    native("strptime", 1, |_, v, args| time::parse(text(v)?, text(arg(args, 0))?)),
-    native("mktime", 0, |run, v, _| time::of_parts(run, v)),
-    native("gmtime", 0, |_, v, _| time::to_parts(v)),
+    native("fromdateiso8601", 0, |run, v, _| time::from_iso8601(run, text(v)?)),
+    native("todateiso8601", 0, |run, v, _| time::to_iso8601(run, v)),
+    native("strftime", 1, |run, v, args| time::format(run, v, text(arg(args, 0))?, TimeZone::UTC)),
+    native("strflocaltime", 2, |run, v, args| time::format(run, v, text(arg(args, 0))?, zone(arg(args, 1))?)),
+    native("strptime", 1, |run, v, args| time::parse(run, text(v)?, text(arg(args, 0))?)),
+    native("mktime", 0, |run, v, _| time::of_parts(run, v, TimeZone::UTC)),
+    native("mktime", 1, |run, v, args| time::of_parts(run, v, zone(arg(args, 0))?)),
+    native("gmtime", 0, |_, v, _| time::to_parts(v, TimeZone::UTC)),
+    native("localtime", 1, |_, v, args| time::to_parts(v, zone(arg(args, 0))?)),
+    native("md5", 0, digest::<Md5>),
+    native("sha256", 0, digest::<Sha256>),
 ];
 
 pub(crate) fn arg<'a>(args: &[&'a Value], at: usize) -> &'a Value {
@@ -206,6 +210,18 @@ pub(crate) fn list(value: &Value) -> Flow<&Arc<Vec<Value>>> {
         Value::Array(items) => Ok(items),
         other => Err(fail(format!("an array is needed here, not {}", ops::described(other)))),
     }
+}
+
+fn zone(name: &Value) -> Flow<TimeZone> {
+    let name = text(name)?;
+    time::zone(name).ok_or_else(|| fail(format!("`{:.40}` is not a time zone such as `Europe/Vienna`", name.as_str())))
+}
+
+fn digest<D: Digest>(run: &Run<'_>, value: &Value, _: &[&Value]) -> Flow<Value> {
+    let text = text(value)?;
+    run.charge(8 + text.len() / 16)?;
+    let digits = D::digest(text.as_bytes()).into_iter().flat_map(|byte| [byte >> 4, byte & 15]);
+    Ok(Value::String(digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect::<String>().into()))
 }
 
 fn double(value: &Value, function: fn(f64) -> f64) -> Flow<Value> {

@@ -97,6 +97,7 @@ impl Run<'_> {
                 out(self.delete(input.clone(), paths)?.unwrap_or_default())
             }
             (Special::GetPath, [path]) => self.each(path, env, input, &mut |path| out(self.get_path(input, &path)?)),
+            (Special::Recurse, [filter]) => self.descend(filter, env, input, out),
             (Special::Walk, [filter]) => self.walk(filter, env, input, out),
             (Special::Error, []) => Err(error(input.clone())),
             (Special::Error, [message]) => self.each(message, env, input, &mut |value| Err(error(value))),
@@ -178,6 +179,23 @@ impl Run<'_> {
         self.charge_sort(keyed.len(), keyed.iter().flat_map(|(key, _)| key))?;
         keyed.sort_by(|(a, _), (b, _)| a.cmp(b));
         Ok(keyed)
+    }
+
+    /// Passes a value to `out`, and does the same for each output of the filter. A long chain needs no stack.
+    fn descend(&self, filter: &Node, env: &Env<'_>, input: &Value, out: Out<'_>) -> Flow {
+        let mut open = vec![Ok(input.clone())];
+        while let Some(value) = open.pop().transpose()? {
+            out(value.clone())?;
+            let siblings = open.len();
+            let flow = self.each(filter, env, &value, &mut |child| {
+                open.push(Ok(child));
+                self.charge_items(open.len(), 1)
+            });
+            // The outputs before a failure come first.
+            open.extend(flow.err().map(Err));
+            open.get_mut(siblings..).unwrap_or_default().reverse();
+        }
+        Ok(())
     }
 
     /// Rebuilds a value from its leaves, as in jq: with all outputs for items, and the first one for members.

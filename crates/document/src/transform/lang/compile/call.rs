@@ -7,7 +7,7 @@ use jaq_core::load::parse::Term;
 use crate::diagnostic::{codes, did_you_mean};
 use crate::message::Value;
 use crate::transform::lang::builtins::pattern::Regex;
-use crate::transform::lang::builtins::{format, native};
+use crate::transform::lang::builtins::{format, native, time};
 use crate::transform::lang::node::{Kind, Node, Part, RegexOp, Special, Step};
 
 use super::lower::{Lower, list, union};
@@ -32,6 +32,7 @@ const SPECIALS: &[(&str, usize, Special)] = &[
     ("max_by", 1, Special::MaxBy),
     ("del", 1, Special::Del),
     ("getpath", 1, Special::GetPath),
+    ("recurse", 1, Special::Recurse),
     ("walk", 1, Special::Walk),
     ("error", 0, Special::Error),
     ("error", 1, Special::Error),
@@ -82,8 +83,10 @@ impl<'s> Lower<'s> {
         if let Some(native) = native::find(name, args.len()) {
             let nodes: Vec<Node> = args.iter().map(|arg| self.term(arg)).collect();
             let span = self.call_span(name, &nodes);
-            if name == "decimal" {
-                self.check_rounding(nodes.get(1));
+            match name {
+                "decimal" => self.check_rounding(nodes.last()),
+                "localtime" | "strflocaltime" | "mktime" => self.check_zone(nodes.last()),
+                _ => {}
             }
             return self.node(Kind::Native(native, nodes.into()), span);
         }
@@ -167,6 +170,18 @@ impl<'s> Lower<'s> {
         self.error(codes::MAPPING_UNKNOWN, span, format!("no rounding mode `{name}`"), Some(hint));
     }
 
+    fn check_zone(&mut self, zone: Option<&Node>) {
+        let Some((Some(Value::String(name)), span)) = zone.map(|node| (node.constant(), node.span)) else { return };
+        if time::zone(name).is_none() {
+            let known: Vec<String> = jiff::tz::db().available().map(|name| name.to_string()).collect();
+            let hint = match did_you_mean(name, known.iter().map(String::as_str)) {
+                Some(similar) => format!("did you mean `{similar}`?"),
+                None => "write a name of the IANA database, such as `America/New_York`".to_owned(),
+            };
+            self.error(codes::MAPPING_UNKNOWN, span, format!("no time zone `{name}`"), Some(hint));
+        }
+    }
+
     /// Compiles a function over a constant regular expression: `f(re)`, `f(re; flags)`, `f([re, flags])`.
     fn regular(&mut self, name: &'s str, op: RegexOp, global: bool, args: &[Term<&'s str>]) -> Node {
         let mut nodes: Vec<Node> = args.iter().map(|arg| self.term(arg)).collect();
@@ -200,7 +215,7 @@ impl<'s> Lower<'s> {
                 self.node(kind, span)
             }
             Err(reason) => {
-                let hint = "the engine runs in linear time, without look-around and backreferences".to_owned();
+                let hint = "write `\\\\` before a special character that stands for itself".to_owned();
                 let message = format!("the regular expression is not valid: {reason}");
                 self.error(codes::MAPPING_REGEX, pattern_span.or(span), message, Some(hint))
             }

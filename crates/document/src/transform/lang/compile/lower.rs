@@ -18,7 +18,7 @@ use super::names::Entry;
 
 /// Maximum nesting of expressions.
 const MAX_LEVELS: usize = 256;
-/// Maximum number of times that a constant may repeat a string.
+/// The largest constant factor that repeats a string from the message.
 const MAX_REPEAT: i64 = 10_000;
 
 /// Tables by name, ready to be shared by nodes.
@@ -247,32 +247,16 @@ impl<'s> Lower<'s> {
         self.node(kind, span)
     }
 
-    /// Compiles a product. It may repeat a string, but only a constant number of times.
+    /// Compiles a product. It repeats a string only if the program shows that, because `.price * .count` with the price
+    /// `"10"` must fail.
     pub(crate) fn product(&mut self, l: Box<Node>, r: Box<Node>, span: Span) -> Node {
-        let count = [&l, &r].into_iter().find_map(|side| match side.constant() {
-            Some(Value::Number(number)) => Some(crate::transform::lang::eval::num::index(number)),
-            _ => None,
-        });
-        let is_text = |node: &Node| match &node.kind {
+        let shows_repetition = |node: &Node| match &node.kind {
+            Kind::Const(Value::Number(count)) => crate::transform::lang::eval::num::index(count) <= MAX_REPEAT,
             Kind::Const(Value::String(_)) | Kind::Interpolate(..) | Kind::Format(_) => true,
             Kind::Native(native, _) => native.name == "tostring",
             _ => false,
         };
-        if is_text(&l) || is_text(&r) {
-            let hint = Some(format!("use a constant up to {MAX_REPEAT}, as in `\"-\" * 3`, or truncate with `.[:n]`"));
-            match count {
-                None => {
-                    let message = "a string is repeated without a bound".to_owned();
-                    return self.error(codes::MAPPING_REFUSED, span, message, hint);
-                }
-                Some(count) if count > MAX_REPEAT => {
-                    let message = format!("a string is repeated more than {MAX_REPEAT} times");
-                    return self.error(codes::MAPPING_REFUSED, span, message, hint);
-                }
-                Some(_) => {}
-            }
-        }
-        let repeat = count.is_some_and(|count| count <= MAX_REPEAT);
+        let repeat = shows_repetition(&l) || shows_repetition(&r);
         self.node(Kind::Math(Math::Mul, l, r, repeat), span)
     }
 

@@ -3,8 +3,7 @@
 /// Returns the alternative to an unsupported function of jq.
 pub(crate) fn function(name: &str) -> Option<&'static str> {
     Some(match name {
-        "repeat" | "while" | "until" => "count with `range(n)` or iterate over the document with `.[]`",
-        "recurse" => "use `..` for all values, or `walk(f)` to rebuild them",
+        "repeat" | "while" | "until" => "use `recurse(f; condition)`, count with `range(n)`, or iterate with `.[]`",
         "recurse_down" => "use `..`",
         "infinite" | "nan" => "numbers in a message are always finite: use `null` or a string instead",
         "env" | "getenv" => "pass the value in a header of the message, and read `$headers.name`",
@@ -12,7 +11,8 @@ pub(crate) fn function(name: &str) -> Option<&'static str> {
         "halt" | "halt_error" => "use `error(\"why\")` to fail this message",
         "debug" | "stderr" => "use the `log` step of the route",
         "now" => "use `$message.received`",
-        "localtime" | "strflocaltime" => "a mapping cannot read the local time zone: use `gmtime` or `strftime`",
+        "localtime" => "name the time zone, as in `localtime(\"Europe/Vienna\")`",
+        "strflocaltime" => "name the time zone, as in `strflocaltime(\"%F\"; \"Europe/Vienna\")`",
         "get_search_list" | "modulemeta" | "getsearchlist" => "a mapping is a single program, without modules",
         "scalb" | "scalbln" | "nearbyint" | "gamma" | "lgamma" | "tgamma" | "lgamma_r" | "frexp" | "ldexp" | "drem"
         | "nexttoward" | "nextafter" | "logb" | "modf" | "significand" | "j0" | "j1" | "y0" | "y1" => {

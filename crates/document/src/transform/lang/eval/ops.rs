@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use jaq_core::ops::Math;
 
-use crate::message::{Members, Near, Text, Value};
+use crate::message::{Members, Near, Number, Text, Value};
 
 use super::num;
 use super::run::Run;
@@ -74,24 +74,26 @@ fn subtract(run: &Run<'_>, l: Value, r: &Value) -> Flow<Value> {
 
 fn multiply(run: &Run<'_>, l: Value, r: &Value, repeat: bool) -> Flow<Value> {
     match (l, r) {
-        (Value::Number(count), Value::String(text)) if repeat => repeated(run, text, num::index(&count)),
-        (Value::String(text), Value::Number(count)) if repeat => repeated(run, &text, num::index(count)),
+        (Value::Number(count), Value::String(text)) if repeat => repeated(run, text, &count),
+        (Value::String(text), Value::Number(count)) if repeat => repeated(run, &text, count),
         (Value::Object(mut a), Value::Object(b)) => {
             merge(run, &mut a, b, 0)?;
             Ok(Value::Object(a))
         }
         (l @ Value::String(_), r @ Value::Number(_)) | (l @ Value::Number(_), r @ Value::String(_)) => {
-            let hint = "a string can only be repeated a constant number of times";
+            let hint = r#"convert the string with `tonumber`, or repeat it with `"\(.text)" * .count`"#;
             Err(fail(format!("{} and {} cannot be multiplied: {hint}", described(&l), described(r))))
         }
         (l, r) => Err(fail(format!("{} and {} cannot be multiplied", described(&l), described(r)))),
     }
 }
 
-fn repeated(run: &Run<'_>, text: &Text, count: i64) -> Flow<Value> {
-    let Ok(count @ 1..) = usize::try_from(count) else {
+fn repeated(run: &Run<'_>, text: &Text, count: &Number) -> Flow<Value> {
+    run.charge_number(count)?;
+    if *count < Number::from(0) {
         return Ok(Value::Null);
-    };
+    }
+    let count = if text.is_empty() { 0 } else { usize::try_from(num::index(count)).unwrap_or(usize::MAX) };
     let len = text.len().saturating_mul(count);
     run.charge_text(len, len)?;
     Ok(Value::String(text.repeat(count)))

@@ -212,6 +212,12 @@ impl Run<'_> {
                     flow => flow,
                 }
             }),
+            (Special::Recurse, [filter]) => {
+                out(at, trail)?;
+                self.paths(filter, env, at, trail, &mut |child, trail| {
+                    self.special_paths(special, args, env, child, trail, out)
+                })
+            }
             (Special::GetPath, [path]) => self.each(path, env, at, &mut |path| {
                 let Value::Array(path) = path else { return Err(fail("a path must be an array")) };
                 self.follow(&path, at, trail, out)

@@ -161,6 +161,7 @@ impl Run<'_> {
                 Ok(current)
             }
             Kind::Special(Special::First | Special::Last | Special::Limit | Special::Skip | Special::GetPath, _)
+            | Kind::Special(Special::Recurse, _)
             | Kind::Try(..)
             | Kind::Label(_) => self.update_located(node, env, value, change),
             Kind::Special(Special::Error, _) => {

@@ -39,7 +39,15 @@ fn ends_what_would_run_for_ever() {
             "getpath([range(100000) | \"a\"])",
             "1e999999999 + 1",
             "[limit(1000000000; range(1000000000))]",
-            "\"aaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\" | [gsub(\"a\"; (\"b\", \"c\"))]",
+            r#""a" * 1000 | [gsub("a"; range(1000) | "b")]"#,
+            r#""a" * 1e15"#,
+            r#""a" * 40 | try test("(a*)*\\1b") catch 0"#,
+            r#""a" * 50000 | gsub("a(?=.*$)"; "b")"#,
+            r#"0 | strftime("%255Y" * 10000)"#,
+            "last(recurse(.))",
+            "last(recurse([.]))",
+            "last(recurse(., .))",
+            "[path(recurse(.a))]",
             "foreach range(1000000000) as $x (0; .; empty)",
             "[..] | [.., ..] | [.., ..] | [.., ..] | [range(1000000)]",
             "def a: .,.; def b: a|a; def c: b|b; def d: c|c; def e: d|d; def f: e|e; [f|f]",
@@ -314,6 +322,21 @@ proptest! {
             Err(errors) => for error in errors {
                 prop_assert!(source.get(error.span.clone()).is_some(), "{source:?}: {error:?}");
             },
+        }
+    }
+
+    #[test]
+    fn never_panics_on_a_pattern_or_a_format(
+        pattern in r"[\\\[\](){}?*+|^<>=!:#&,xkpQi019ü-]{0,12}",
+        format in "(%[_^#.:0-9-]{0,3}[a-zA-Zü]?){1,3}",
+        text in "[0-9ü:. Z+-]{0,20}",
+    ) {
+        let dates = format!("(.[0] | strptime({format:?}) | mktime)?, (.[1:][] | strflocaltime({format:?}; \"Asia/Tokyo\")?)");
+        let input = Value::array(vec![text.as_str().into(), i64::MIN.into(), (-377_705_116_800).into(), 253_402_268_399.into()]);
+        prop_assert!(compile(&dates).unwrap().run(&input, &[], &small()).is_ok());
+        if let Ok(program) = compile(&format!(".[0] | [match({pattern:?}; \"g\")]")) {
+            let outcome = program.run(&input, &[], &small());
+            prop_assert!(outcome.as_ref().err().is_none_or(|error| error.limit), "{outcome:?}");
         }
     }
 

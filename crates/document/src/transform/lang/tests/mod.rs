@@ -2,6 +2,7 @@
 
 pub(crate) mod differential;
 mod hostile;
+mod jq;
 mod reference;
 mod refusals;
 
@@ -129,7 +130,7 @@ pub(super) const AGREED: &[(&str, &str, &str)] = &[
     ("try ({a: .} + {b: .} + .) catch \"no\"", "1", r#""no""#),
     ("[1,2,3,2] - [2]", "null", "[1,3]"),
     ("{a:{b:1,c:2}} * {a:{b:3}}", "null", r#"{"a":{"b":3,"c":2}}"#),
-    ("\"ab\" * 3, \"ab\" * 0", "null", r#""ababab" null"#),
+    ("\"ab\" * 3, \"ab\" * -1", "null", r#""ababab" null"#),
     ("\"a,b\" / \",\"", "null", r#"["a","b"]"#),
     ("1 == 1.0, 1 < 2, \"a\" >= \"b\", [1] != [1]", "null", "true true false false"),
     ("[null,false,true,0,\"\",[],{}] | . == sort", "null", "true"),
@@ -342,6 +343,27 @@ pub(super) const OURS: &[(&str, &str, &str, &str)] = &[
     (".channel | table(\"channel\")", r#"{"channel":"web"}"#, r#""W""#, "ours"),
     ("decimal(2; \"half_even\"), decimal(0; \"half_up\"), decimal(3; \"down\")", "2.345", "2.34 2 2.345", "ours"),
     ("decimal(2; \"half_even\")", "1.1", "1.10", "ours"),
+    ("fixed(2), (0.005 | fixed(2))", "112.2", r#""112.20" "0.01""#, "ours"),
+    ("md5, sha256[:16]", r#""abc""#, r#""900150983cd24fb0d6963f7d28e17f72" "ba7816bf8f01cfea""#, "ours"),
+    ("@base64d", r#""b2FrIHRh\r\nYmxl\n""#, r#""oak table""#, "XML and MIME break the lines"),
+    (
+        r#"fromdate | strflocaltime("%F %R %Z %:z"; "Europe/Vienna"), (localtime("Asia/Kolkata") | .[3:5])"#,
+        r#""2031-06-30T22:30:00Z""#,
+        r#""2031-07-01 00:30 CEST +02:00" [4,0]"#,
+        "ours",
+    ),
+    (
+        r#".[] | strptime("%F %R") | mktime("Europe/Vienna") | todate"#,
+        r#"["2026-03-29 02:30", "2026-10-25 02:30", "9999-12-31 23:59"]"#,
+        r#""2026-03-29T01:30:00Z" "2026-10-25T00:30:00Z" "9999-12-31T22:59:00Z""#,
+        "a skipped time moves forward, and a repeated one is in its first pass",
+    ),
+    (
+        r#"strptime("%G-W%V-%u %T%.f%:z") | strftime("%F %T%.f|%3f|%N|%q")"#,
+        r#""2026-W01-1 10:00:00.25+01:00""#,
+        r#""2025-12-29 09:00:00.25|250|250000000|4""#,
+        "jq lacks these directives",
+    ),
     ("$headers.kind", "null", r#""test""#, "ours"),
     ("toarray, trimstr(\"a\")", r#""aba""#, r#"["aba"] "b""#, "newer than jaq"),
     ("IN(1,2), IN(.; 3), INDEX([{id:1}][]; .id)", "2", r#"true false {"1":{"id":1}}"#, "jaq has these elsewhere"),

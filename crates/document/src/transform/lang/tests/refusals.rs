@@ -41,6 +41,7 @@ const WRONG: &[&str] = &[
     "def f($x): $x; f",
     "def total: 1; totl",
     "decimal(2; \"half_evn\")",
+    "mktime(\"Europe/Viena\")",
     // TL303
     "def f: f; f",
     "def f(g): def h: f(g); h; f(.)",
@@ -48,7 +49,6 @@ const WRONG: &[&str] = &[
     "[limit(3; repeat(1))]",
     "until(. > 10; . + 1)",
     "while(true; .)",
-    "recurse(.children[]?)",
     "range(infinite)",
     "nan",
     "env.HOME",
@@ -60,9 +60,6 @@ const WRONG: &[&str] = &[
     "debug",
     "now",
     "localtime",
-    "\"x\" * .n",
-    "\"\\(.a)\" * .n",
-    "\"x\" * 1000000",
     "$__loc__",
     "import \"a\" as a; a::f",
     "include \"a\"; f",
@@ -70,9 +67,10 @@ const WRONG: &[&str] = &[
     // TL304
     "test(.pattern)",
     "test(\"(a\")",
-    "test(\"(?=a)\")",
+    "test(\"[a\")",
+    "test(\"\\\\h\")",
     "test(\"a\"; \"q\")",
-    "gsub(\"(a)\\\\1\"; \"b\")",
+    "gsub(\"(a)\\\\2\"; \"b\")",
     // TL305
     "table(\"chanel\")",
     "table(\"zzz\")",
