@@ -445,6 +445,7 @@ pub(super) mod tests {
             expired("chat/order", &properties);
             store_full(1_000_000);
             listening("127.0.0.1:9640");
+            crate::telemetry::source::SourceTelemetry::new(&"erp/files".into(), "file").rejected("a.xml", "too large");
         });
         let text = lines.text();
         let mut fields = BTreeSet::new();
