@@ -8,6 +8,8 @@ mod documents;
 mod embedded;
 mod model;
 mod run;
+#[doc(hidden)]
+pub mod time_zone;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -8,10 +8,10 @@ use std::time::Duration;
 use croner::Cron;
 use croner::parser::{CronParser, FixedTimeRule, Year};
 use jiff::Timestamp;
-use jiff::tz::{self, TimeZone};
+use jiff::tz::TimeZone;
 
-use crate::diagnostic::did_you_mean;
 use crate::route::notation::spell;
+use crate::transform::time_zone;
 
 /// A sequence of times in whole seconds. It depends only on the route, so all instances agree on it.
 #[derive(Clone, Debug)]
@@ -24,12 +24,9 @@ pub(crate) enum Timetable {
 
 /// Returns a time zone by its name, or a hint.
 pub(super) fn zone(name: &str) -> Result<TimeZone, String> {
-    TimeZone::get(name).ok().filter(|zone| !zone.is_unknown()).ok_or_else(|| {
-        let known: Vec<String> = tz::db().available().map(|name| name.to_string()).collect();
-        match did_you_mean(name, known.iter().map(String::as_str)) {
-            Some(similar) => format!("write `{similar}`"),
-            None => "write `UTC`, or a name of the IANA database, such as `America/New_York`".to_owned(),
-        }
+    time_zone::named(name).ok_or_else(|| match time_zone::similar(name) {
+        Some(similar) => format!("write `{similar}`"),
+        None => "write `UTC`, or a name of the IANA database, such as `America/New_York`".to_owned(),
     })
 }
 

@@ -12,6 +12,7 @@ use crate::message::{Number, Text, Value};
 use crate::transform::lang::eval::run::Run;
 use crate::transform::lang::eval::stop::{Flow, fail};
 use crate::transform::lang::eval::{num, ops};
+use crate::transform::time_zone;
 
 use super::collections::{add, contains, flatten, from_entries, has, indices, keys, reverse, to_entries, transpose};
 use super::{format, time};
@@ -214,7 +215,8 @@ pub(crate) fn list(value: &Value) -> Flow<&Arc<Vec<Value>>> {
 
 fn zone(name: &Value) -> Flow<TimeZone> {
     let name = text(name)?;
-    time::zone(name).ok_or_else(|| fail(format!("`{:.40}` is not a time zone such as `Europe/Vienna`", name.as_str())))
+    time_zone::named(name)
+        .ok_or_else(|| fail(format!("`{:.40}` is not a time zone such as `Europe/Vienna`", name.as_str())))
 }
 
 fn digest<D: Digest>(run: &Run<'_>, value: &Value, _: &[&Value]) -> Flow<Value> {

@@ -7,8 +7,9 @@ use jaq_core::load::parse::Term;
 use crate::diagnostic::{codes, did_you_mean};
 use crate::message::Value;
 use crate::transform::lang::builtins::pattern::Regex;
-use crate::transform::lang::builtins::{format, native, time};
+use crate::transform::lang::builtins::{format, native};
 use crate::transform::lang::node::{Kind, Node, Part, RegexOp, Special, Step};
+use crate::transform::time_zone;
 
 use super::lower::{Lower, list, union};
 use super::names::{Entry, LIBRARY};
@@ -172,9 +173,8 @@ impl<'s> Lower<'s> {
 
     fn check_zone(&mut self, zone: Option<&Node>) {
         let Some((Some(Value::String(name)), span)) = zone.map(|node| (node.constant(), node.span)) else { return };
-        if time::zone(name).is_none() {
-            let known: Vec<String> = jiff::tz::db().available().map(|name| name.to_string()).collect();
-            let hint = match did_you_mean(name, known.iter().map(String::as_str)) {
+        if time_zone::named(name).is_none() {
+            let hint = match time_zone::similar(name) {
                 Some(similar) => format!("did you mean `{similar}`?"),
                 None => "write a name of the IANA database, such as `America/New_York`".to_owned(),
             };

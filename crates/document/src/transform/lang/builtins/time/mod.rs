@@ -85,11 +85,6 @@ fn timestamp(since_epoch: SignedDuration) -> Timestamp {
     Timestamp::from_duration(since_epoch).unwrap_or(limit)
 }
 
-/// Returns a time zone by its name in the IANA database.
-pub(crate) fn zone(name: &str) -> Option<TimeZone> {
-    TimeZone::get(name).ok().filter(|zone| !zone.is_unknown())
-}
-
 fn seconds(value: &Value) -> Flow<SignedDuration> {
     let Value::Number(number) = value else {
         return Err(fail(format!("a time must be a number of seconds since 1970, not {}", ops::described(value))));
