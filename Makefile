@@ -1,7 +1,7 @@
 # All commands of the project. The scripts are in scripts/.
 
-.PHONY: bench chaos chaos-cluster chaos-files chaos-requests chaos-webhooks corpora deb demo hostile-clients install \
-  interop jq-differential rabbitmq4 record-release schemathesis test
+.PHONY: bench chaos chaos-cluster chaos-files chaos-requests chaos-webhooks conformance corpora deb demo \
+  hostile-clients install interop jq-differential rabbitmq4 record-release schemathesis test
 
 # Build the program and install it with shell completions: for the current user, or below PREFIX.
 install:
@@ -70,6 +70,14 @@ interop:
 corpora:
 	@test -d "$(UBL)/xsd" || { echo "set UBL to the folder of UBL 2.1, which has xsd/ and xml/" >&2; exit 2; }
 	@TRUNKLINE_TEST_UBL="$$(realpath "$(UBL)")" cargo test --workspace --lib --test suite -- --ignored ubl_
+
+# Run the JSON Schema Test Suite and the XML Conformance Test Suite of the W3C: make conformance
+# JSON_SCHEMA=../JSON-Schema-Test-Suite XMLCONF=../xmlconf
+conformance:
+	@test -d "$(JSON_SCHEMA)/tests" -a -d "$(XMLCONF)/xmltest" || \
+	  { echo "set JSON_SCHEMA and XMLCONF to the folders of the two suites" >&2; exit 2; }
+	@TRUNKLINE_TEST_JSON_SCHEMA="$$(realpath "$(JSON_SCHEMA)")" TRUNKLINE_TEST_XMLCONF="$$(realpath "$(XMLCONF)")" \
+	  cargo test --workspace --test suite -- --ignored --nocapture vendors::corpora
 
 # Compare mappings with jq 1.8, for 10,000 generated programs: make jq-differential JQ=/usr/local/bin/jq
 JQ ?= jq

@@ -53,7 +53,7 @@ pub(super) fn run(dir: &Path, command: &Command) -> Result<Exit, Exit> {
     })?;
     let folders = &settings.directories;
     let limits = settings.limits.message();
-    let contracts = || Registry::new(Sources::read(dir, folders, &mut Vec::new()).schemas);
+    let contracts = || settings.contracts(&Sources::read(dir, folders, &mut Vec::new()));
     let made: Vec<(PathBuf, String)> = match command {
         Command::Route { name, queue, accepts } => {
             check_name(name)?;

@@ -59,26 +59,33 @@ impl FileReport {
     }
 }
 
-pub(super) fn run(dir: &Path, reference: &str, files: &[PathBuf], style: Style) -> Exit {
-    let resolved = match contracts::find(dir, reference) {
-        Ok(resolved) => resolved,
-        Err(end) => return end,
-    };
-    if files.is_empty() && style == Style::Human {
-        output::say(&format!("the contract `{reference}` is valid"));
-    }
+/// Validates the documents. Without documents, checks the contract.
+fn examine(dir: &Path, reference: &str, files: &[PathBuf], style: Style) -> Result<Vec<FileReport>, Exit> {
     let mut reports = Vec::new();
+    if files.is_empty() {
+        contracts::Scope::of(dir, reference)?.check()?;
+        if style == Style::Human {
+            output::say(&format!("the contract `{reference}` is valid"));
+        }
+        return Ok(reports);
+    }
+    let resolved = contracts::find(dir, reference)?;
     for path in files {
-        let body = match input::document(path, &resolved.limits) {
-            Ok(body) => body,
-            Err(end) => return end,
-        };
+        let body = input::document(path, &resolved.limits)?;
         let report = FileReport::of(input::shown(path), &resolved.contract, &body, &resolved.limits);
         if style == Style::Human {
             report.tell();
         }
         reports.push(report);
     }
+    Ok(reports)
+}
+
+pub(super) fn run(dir: &Path, reference: &str, files: &[PathBuf], style: Style) -> Exit {
+    let reports = match examine(dir, reference, files, style) {
+        Ok(reports) => reports,
+        Err(end) => return end,
+    };
     let (valid, convertible) = (reports.iter().all(|one| one.valid), reports.iter().all(|one| one.convertible));
     if style == Style::Json {
         let report = Report { valid, convertible, contract: reference.to_owned(), files: reports };

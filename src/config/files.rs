@@ -1,10 +1,12 @@
 //! Reads the files of a project. Only this module walks folders.
 
 use std::collections::BTreeMap;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::diagnostic::{Diagnostic, SourceFile, codes};
+use crate::contract::file;
+use crate::diagnostic::{Diagnostic, Severity, SourceFile, codes};
 
 /// Maximum size of a project file. A larger file is most likely there by mistake.
 const LARGEST_FILE: u64 = 32 << 20;
@@ -34,6 +36,51 @@ pub(super) fn below(
     project: &Path,
     folder: &str,
     endings: &[&str],
+    wrong: &mut Vec<Diagnostic>,
+) -> BTreeMap<Arc<str>, SourceFile> {
+    let wanted = |path: &str| endings.iter().any(|ending| path.ends_with(ending)).then(|| read(project, path));
+    collect(project, folder, wanted, wrong)
+}
+
+/// Returns the schema files below a folder, like [`below`]. WSDLs and XSDs can have any extension and encoding.
+pub(super) fn schemas(project: &Path, folder: &str, wrong: &mut Vec<Diagnostic>) -> BTreeMap<Arc<str>, SourceFile> {
+    let wanted = |path: &str| {
+        let is_wanted = file::has_schema_extension(path) || has_schema_content(&project.join(path));
+        // Other tools keep files in this folder too, so only the two usual kinds stop a project.
+        let severity =
+            if path.ends_with(".json") || path.ends_with(".xsd") { Severity::Error } else { Severity::Warning };
+        is_wanted.then(|| read_schema(project, path).map_err(|found| Diagnostic { severity, ..found }))
+    };
+    collect(project, folder, wanted, wrong)
+}
+
+/// Returns whether a file starts like a WSDL or an XSD.
+pub(crate) fn has_schema_content(path: &Path) -> bool {
+    let mut head = Vec::new();
+    let mut read = || std::fs::File::open(path)?.take(file::HEAD as u64).read_to_end(&mut head);
+    path.is_file() && read().is_ok() && file::is_schema(&head)
+}
+
+/// Reads a schema file in any encoding, by its path in the project.
+pub(crate) fn read_schema(project: &Path, path: &str) -> Result<SourceFile, Diagnostic> {
+    let bytes = read_bytes(project, path)?;
+    match file::decode(&bytes) {
+        Ok(text) => Ok(SourceFile::new(path, text)),
+        Err(violation) => {
+            let text = String::from_utf8_lossy(&bytes);
+            let at = text.find(char::REPLACEMENT_CHARACTER).unwrap_or(0);
+            let found =
+                Diagnostic::error(codes::FILE_UNREADABLE, &SourceFile::new(path, text), at..at, violation.message);
+            Err(found.hint("save the file as UTF-8, or name its encoding in the XML declaration"))
+        }
+    }
+}
+
+/// Walks a folder. `read` gets the path of each file in the project, and returns `None` to ignore it.
+fn collect(
+    project: &Path,
+    folder: &str,
+    read: impl Fn(&str) -> Option<Result<SourceFile, Diagnostic>>,
     wrong: &mut Vec<Diagnostic>,
 ) -> BTreeMap<Arc<str>, SourceFile> {
     let mut files = BTreeMap::new();
@@ -68,8 +115,8 @@ pub(super) fn below(
                 } else {
                     wrong.push(unreadable(&join(folder, &path), "folders are nested too deeply"));
                 }
-            } else if endings.iter().any(|ending| path.ends_with(ending)) {
-                match read(project, &join(folder, &path)) {
+            } else if let Some(read) = read(&join(folder, &path)) {
+                match read {
                     Ok(file) => drop(files.insert(Arc::from(path), file)),
                     Err(diagnostic) => wrong.push(diagnostic),
                 }
@@ -79,15 +126,18 @@ pub(super) fn below(
     files
 }
 
-/// Reads one file by its path in the project.
-pub(super) fn read(project: &Path, path: &str) -> Result<SourceFile, Diagnostic> {
+fn read_bytes(project: &Path, path: &str) -> Result<Vec<u8>, Diagnostic> {
     let on_disk = project.join(path);
     let size = std::fs::metadata(&on_disk).map_err(|error| unreadable(path, &error.to_string()))?.len();
     if size > LARGEST_FILE {
         return Err(unreadable(path, &format!("it has {size} bytes, but the limit is {LARGEST_FILE}")));
     }
-    let bytes = std::fs::read(&on_disk).map_err(|error| unreadable(path, &error.to_string()))?;
-    match String::from_utf8(bytes) {
+    std::fs::read(&on_disk).map_err(|error| unreadable(path, &error.to_string()))
+}
+
+/// Reads one file by its path in the project.
+pub(super) fn read(project: &Path, path: &str) -> Result<SourceFile, Diagnostic> {
+    match String::from_utf8(read_bytes(project, path)?) {
         Ok(text) => Ok(SourceFile::new(path, text.strip_prefix('\u{feff}').map(str::to_owned).unwrap_or(text))),
         Err(error) => {
             let valid = error.utf8_error().valid_up_to();

@@ -2,7 +2,7 @@
 
 mod decode;
 mod environment;
-mod files;
+pub(crate) mod files;
 mod fingerprint;
 pub mod layout;
 mod project;

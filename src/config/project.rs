@@ -75,12 +75,7 @@ impl Sources {
         let routes = named(&directories.routes);
         let steps = named(&directories.steps);
         let transforms = named(&directories.transforms);
-        Self {
-            routes,
-            steps,
-            transforms,
-            schemas: files::below(folder, &directories.schemas, &[".json", ".xsd"], wrong),
-        }
+        Self { routes, steps, transforms, schemas: files::schemas(folder, &directories.schemas, wrong) }
     }
 }
 
@@ -108,8 +103,7 @@ impl Project {
             let diagnostic = Diagnostic::error(codes::PROJECT_EMPTY, &nothing, 0..0, "the folder holds no routes");
             diagnostics.push(diagnostic.hint("name a project's folder with `--dir`, or write a `routes/NAME.yaml`"));
         }
-        let contracts = Registry::new(sources.schemas.clone());
-        diagnostics.extend(contracts.check());
+        let contracts = settings.contracts(sources);
         let mut transforms = Transforms::new();
         let mut broken_transforms = BTreeSet::new();
         for (name, file) in &sources.transforms {
@@ -141,11 +135,20 @@ impl Project {
             plans.extend(plan.map(Arc::new));
             diagnostics.extend(wrong);
         }
+        // The schemas in use are loaded by now. The unused parts of a vendor's description must not stop the routes.
+        let of_schemas = if sources.routes.is_empty() { contracts.check() } else { contracts.check_leniently() };
+        let is_reported = |one: &Diagnostic| {
+            diagnostics.iter().any(|known| {
+                (&known.file.path, &known.span, &known.message) == (&one.file.path, &one.span, &one.message)
+            })
+        };
+        let of_schemas: Vec<Diagnostic> = of_schemas.into_iter().filter(|one| !is_reported(one)).collect();
+        diagnostics.extend(of_schemas);
         diagnostics.extend(check_set(plans.iter().map(AsRef::as_ref)));
         diagnostics.extend(settings.connectors().iter().flat_map(|connector| connector.check(&plans)));
         if is_sound(&diagnostics) {
             // These warnings would only distract from errors, which cause most of them.
-            diagnostics.extend(unused::unused(sources));
+            diagnostics.extend(unused::unused(sources, &contracts));
         }
         sort(&mut diagnostics);
         Self { settings, contracts, transforms, plans, diagnostics }

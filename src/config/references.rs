@@ -27,12 +27,17 @@ impl References {
             match key.as_str() {
                 "run" => drop(self.steps.insert(value)),
                 "transform" | "request" => drop(self.transforms.insert(value)),
-                "accepts" | "contract" | "validate" | "from" | "to" => {
-                    self.contracts.insert(value.split('#').next().unwrap_or_default().to_owned());
-                }
+                "accepts" | "contract" | "validate" | "from" | "to" => self.add_contract(&value),
                 _ => {}
             }
         }
+        // SOAP headers, `fromxml` and `toxml` name an element, anywhere in the file.
+        let words = file.text.split(|character: char| character.is_whitespace() || "\"'()[]{},".contains(character));
+        words.filter(|word| word.contains('#')).for_each(|word| self.add_contract(word));
+    }
+
+    fn add_contract(&mut self, reference: &str) {
+        self.contracts.insert(reference.split('#').next().unwrap_or_default().to_owned());
     }
 }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use config::{Value, ValueKind};
 
 use crate::diagnostic::{Diagnostic, codes};
+use crate::format::xml;
 
 use super::environment::Environment;
 use super::layers::Layers;
@@ -20,6 +21,7 @@ impl Hidden {
     pub(super) fn of_target(&self, name: &str) -> Vec<String> {
         let is_known = |path: &[String]| match path.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
             [_, _, _, "private" | "in_flight" | "rate" | "answer" | "tls", ..] | [_, _, _, "oauth", "key"] => false,
+            [_, _, _, "soap", "username_token", "digest" | "nonce" | "timestamp"] => false,
             ["http", "targets", target, ..] => *target == name,
             _ => false,
         };
@@ -44,7 +46,9 @@ pub(super) fn resolve(
             }
             return;
         }
-        match replace(text, environment, directory, hide) {
+        let is_xml = matches!(path, [.., soap, headers, _] if soap == "soap" && headers == "headers")
+            && text.trim_start().starts_with('<');
+        match replace(text, environment, directory, is_xml, hide) {
             Ok(resolved) => {
                 *text = resolved;
                 if let Some(places) = layers.places.get_mut(path) {
@@ -79,10 +83,12 @@ fn each_text(kind: &mut ValueKind, path: &mut Vec<String>, visit: &mut impl FnMu
     }
 }
 
+/// Replaces the references in a text. In XML, each secret is escaped.
 fn replace(
     text: &str,
     environment: &Environment,
     directory: &Path,
+    is_xml: bool,
     mut hide: impl FnMut(&str),
 ) -> Result<String, (String, String)> {
     let mut rest = text;
@@ -94,7 +100,7 @@ fn replace(
         resolved.push_str(before);
         let secret = look_up(reference, environment, directory)?;
         hide(&secret);
-        resolved.push_str(&secret);
+        resolved.push_str(&if is_xml { xml::escaped(&secret) } else { secret });
         rest = after;
     }
     resolved.push_str(rest);

@@ -5,6 +5,7 @@ mod check;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 
@@ -18,11 +19,12 @@ use super::environment::Environment;
 use super::files;
 use super::http::Http;
 use super::layers::Layers;
-use super::project::SETTINGS_FILE;
+use super::project::{SETTINGS_FILE, Sources};
 use super::secrets;
 use super::store::Store;
 use super::units::{Duration, Size};
 use crate::connector::{self, Connector};
+use crate::contract::Registry;
 use crate::diagnostic::{Diagnostic, SourceFile};
 use crate::endpoint::topology::QueueSizes;
 use crate::message;
@@ -59,6 +61,8 @@ pub struct Settings {
     pub shutdown: Shutdown,
     /// The events that reload the files, in addition to SIGHUP.
     pub reload: Reload,
+    /// The schema files.
+    pub schemas: Schemas,
     /// The folders of the project's files, relative to the project's folder.
     pub directories: Directories,
 }
@@ -151,6 +155,16 @@ pub struct Reload {
     pub http: bool,
 }
 
+/// The schema files.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Schemas {
+    /// The local copies of the URLs that schemas import, as paths below the folder of schemas. A URL that ends in `/`
+    /// maps to a folder. A key can also be the namespace of an import without a location.
+    pub locations: BTreeMap<String, String>,
+}
+
 /// The folders of the project's files.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -224,6 +238,11 @@ impl Settings {
     /// Returns the connectors of all kinds.
     pub(crate) fn connectors(&self) -> Vec<&dyn Connector> {
         vec![&connector::schedule::Clock, &self.file]
+    }
+
+    /// Returns the contracts of a project's files.
+    pub(crate) fn contracts(&self, sources: &Sources) -> Registry {
+        Registry::with_locations(sources.schemas.clone(), self.schemas.locations.clone())
     }
 
     /// Reads the settings of the project in a folder: the file if it exists, overridden by the environment. Resolves

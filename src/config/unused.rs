@@ -1,13 +1,15 @@
 //! Warns of unused steps, transforms and contracts.
 
-use crate::contract::Files;
+use std::collections::BTreeSet;
+
+use crate::contract::{Files, Registry};
 use crate::diagnostic::{Diagnostic, SourceFile, codes};
 
 use super::project::Sources;
 use super::references::References;
 
 /// Returns a warning for each file that no other file refers to.
-pub(super) fn unused(sources: &Sources) -> Vec<Diagnostic> {
+pub(super) fn unused(sources: &Sources, contracts: &Registry) -> Vec<Diagnostic> {
     let mut used = References::default();
     sources.routes.values().chain(sources.steps.values()).for_each(|file| used.add(file));
     let mut warnings = Vec::new();
@@ -24,9 +26,13 @@ pub(super) fn unused(sources: &Sources) -> Vec<Diagnostic> {
         }
     }
     sources.transforms.values().for_each(|file| used.add(file));
-    for (path, file) in &sources.schemas {
-        let Some((name, _)) = path.rsplit_once('.') else { continue };
-        if !used.contracts.contains(name) && !named_by_another(path, &sources.schemas) {
+    let needed: BTreeSet<_> =
+        used.contracts.iter().flat_map(|name| contracts.files_of(name)).map(|file| file.path).collect();
+    for name in contracts.names() {
+        let Some((path, file)) = contracts.path_of(name).and_then(|path| sources.schemas.get_key_value(path)) else {
+            continue;
+        };
+        if !needed.contains(&file.path) && !named_by_another(path, &sources.schemas) {
             let message = format!("nothing uses the contract `{name}`");
             warnings.push(warning(file, message, "use it in a route or transform, or remove the file"));
         }

@@ -123,6 +123,8 @@ pub struct HttpRequest {
     pub id_header: Option<Text>,
     /// Whether a repeated request does no harm.
     pub is_repeatable: bool,
+    /// Whether the body is an envelope that the bus has written, to which the target's header elements are added.
+    pub is_soap: bool,
 }
 
 impl fmt::Display for Address {

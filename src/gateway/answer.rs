@@ -24,7 +24,7 @@ pub(super) fn empty(status: StatusCode) -> Response {
     with(status, None, Bytes::new())
 }
 
-fn with(status: StatusCode, content_type: Option<&str>, body: impl Into<Bytes>) -> Response {
+pub(super) fn with(status: StatusCode, content_type: Option<&str>, body: impl Into<Bytes>) -> Response {
     let mut response = http::Response::new(Full::new(body.into()));
     *response.status_mut() = status;
     if let Some(value) = content_type.and_then(|value| HeaderValue::from_str(value).ok()) {

@@ -1,5 +1,6 @@
 //! The identity of callers, and their quotas.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use trunkline_http::callers::{Attempt, Caller, Denied};
@@ -19,16 +20,16 @@ pub(super) enum Identified {
     Denied(Denied),
 }
 
-/// Identifies the caller of a route. Without the body, signatures cannot be verified yet.
+/// Identifies one of the `accepted` callers, or anyone. Without the body, signatures cannot be verified yet.
 pub(super) async fn identify(
     now: &Now,
-    door: &Door,
+    accepted: Option<&[Arc<str>]>,
     head: &http::request::Parts,
     peer: &Peer,
     url: &str,
     body: Option<&[u8]>,
 ) -> Identified {
-    let Some(accepted) = &door.callers else {
+    let Some(accepted) = accepted else {
         let claims = serde_json::Value::Object(serde_json::Map::new());
         return Identified::Caller(Caller { name: ANYONE.into(), roles: Vec::new(), claims, delivery_id: None });
     };

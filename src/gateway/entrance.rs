@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
 use http::header::{ALLOW, CONNECTION, CONTENT_LENGTH, HeaderValue, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::request::Parts;
 use http::{Method, StatusCode};
@@ -10,6 +11,7 @@ use trunkline_http::rate::{Quota, Rate};
 use trunkline_http::server::{self, Request, Response};
 
 use crate::endpoint::settings::FixedResponse;
+use crate::format::soap::Envelope;
 use crate::message::{Message, Text};
 use crate::route::body::form;
 use crate::route::plan::door::Door;
@@ -24,7 +26,7 @@ use super::repeated::{Key, KeyedRequest};
 use super::sender::Sender;
 use super::shares::{Share, Shares};
 use super::table::Found;
-use super::{Door as Entrance, Now, coding, cors, handshake, message};
+use super::{Door as Entrance, Now, coding, cors, handshake, message, soap};
 
 /// The path of the OpenAPI document.
 const OPENAPI: &str = "/openapi.json";
@@ -37,7 +39,11 @@ pub(super) async fn enter(entrance: &Entrance, now: &Now, mut request: Request, 
         return problem(StatusCode::NOT_FOUND, "The listener was removed");
     };
     let origin = cors::allowed(&request.head, &listener.origins);
-    let mut response = route(entrance, now, &mut request, access).await.unwrap_or_else(|refused| *refused);
+    let table = now.tables.get(&entrance.listener);
+    let mut response = match table.and_then(|table| table.service(request.head.uri.path())) {
+        Some(service) => Box::pin(service.answer(entrance, now, &mut request, access)).await,
+        None => route(entrance, now, &mut request, access).await,
+    };
     if let Some(origin) = origin {
         cors::allow(&mut response, origin);
     }
@@ -48,61 +54,91 @@ pub(super) async fn enter(entrance: &Entrance, now: &Now, mut request: Request, 
 }
 
 /// A response that ends the way of a request.
-type Refused = Box<Response>;
+pub(super) type Refused = Box<Response>;
 
 fn refuse<T>(response: Response) -> Result<T, Refused> {
     Err(Box::new(response))
 }
 
-async fn route(
-    entrance: &Entrance,
-    now: &Now,
-    request: &mut Request,
-    access: &mut Access,
-) -> Result<Response, Refused> {
+/// Answers a request by the route with its path and method.
+pub(super) async fn route(entrance: &Entrance, now: &Now, request: &mut Request, access: &mut Access) -> Response {
     let path = request.head.uri.path().to_owned();
     let table = now.tables.get(&entrance.listener);
-    let (plan, door, values) = match table.map_or(Found::Nothing, |table| table.find(&request.head.method, &path)) {
-        Found::Route { plan, door, values } => (plan, door, values),
-        Found::OtherMethods(methods) => {
-            if let Some(response) = cors::preflight(&request.head, &methods) {
-                return Ok(response);
-            }
-            if let Some(response) = handshake::subscribe(request, now, table, &path) {
-                return Ok(response);
-            }
-            let mut response = problem(StatusCode::METHOD_NOT_ALLOWED, "The path does not have this method");
-            if let Ok(methods) = HeaderValue::from_str(&methods) {
-                response.headers_mut().insert(ALLOW, methods);
-            }
-            return Ok(response);
+    match table.map_or(Found::Nothing, |table| table.find(&request.head.method, &path)) {
+        Found::Route { plan, door, values } => {
+            let visit = Visit { plan, door, values, envelope: None };
+            accept(entrance, now, request, visit, access).await.unwrap_or_else(|refused| *refused)
         }
-        Found::Nothing => return Ok(without_route(entrance, now, &request.head)),
-    };
-    access.route = Some(Text::from(plan.name()));
+        Found::OtherMethods(methods) => {
+            let special = cors::preflight(&request.head, &methods);
+            special.or_else(|| handshake::subscribe(request, now, table, &path)).unwrap_or_else(|| {
+                let mut response = problem(StatusCode::METHOD_NOT_ALLOWED, "The path does not have this method");
+                response.headers_mut().extend(HeaderValue::from_str(&methods).ok().map(|methods| (ALLOW, methods)));
+                response
+            })
+        }
+        Found::Nothing => without_route(entrance, now, &request.head),
+    }
+}
+
+/// A request for a known route.
+pub(super) struct Visit<'v> {
+    pub(super) plan: &'v Arc<Plan>,
+    pub(super) door: &'v Door,
+    /// The values in the path.
+    pub(super) values: Vec<(String, Vec<u8>)>,
+    /// The body of a SOAP request, which has been read to find the route, and its envelope.
+    pub(super) envelope: Option<(Bytes, Envelope)>,
+}
+
+/// Returns the size of the largest body, unless the request announces a larger one.
+pub(super) fn body_limit(entrance: &Entrance, now: &Now, plan: &Plan, head: &Parts) -> Result<usize, Refused> {
     let listener = now.settings.listeners.get(&entrance.listener);
     let most = listener.map_or(0, |listener| listener.body).min(plan.limits().body_bytes);
-    let length = request.head.headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
+    let length = head.headers.get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
     if length.is_some_and(|length: usize| length > most) {
         return refuse(problem(StatusCode::PAYLOAD_TOO_LARGE, &format!("The body is larger than {most} bytes")));
     }
+    Ok(most)
+}
+
+/// Returns the URL of a request as its signature covers it.
+pub(super) fn url(entrance: &Entrance, now: &Now, head: &Parts) -> String {
+    let base = now.settings.listeners.get(&entrance.listener).and_then(|listener| listener.url.as_deref());
+    format!("{}{}", base.unwrap_or_default().trim_end_matches('/'), head.uri)
+}
+
+pub(super) async fn read_body(request: &mut Request, most: usize) -> Result<Bytes, Refused> {
+    request.body(most).await.map_err(|error| Box::new(problem(error.status(), &error.to_string())))
+}
+
+/// Checks a request, and delivers it to its route.
+pub(super) async fn accept(
+    entrance: &Entrance,
+    now: &Now,
+    request: &mut Request,
+    Visit { plan, door, values, envelope }: Visit<'_>,
+    access: &mut Access,
+) -> Result<Response, Refused> {
+    access.route = Some(Text::from(plan.name()));
+    let most = body_limit(entrance, now, plan, &request.head)?;
     entrance.shared.inlet.accepts().map_err(|error| fail(&error.into(), access))?;
     let _connection = share(&entrance.connections, plan, 1, "limits.connections", access)?;
-    let url = listener.and_then(|listener| listener.url.as_deref()).map_or_else(
-        || request.head.uri.to_string(),
-        |url| format!("{}{}", url.trim_end_matches('/'), request.head.uri),
-    );
+    let (url, accepted_callers) = (url(entrance, now, &request.head), door.callers.as_deref());
     // Most callers are known by a header. A signature covers the body, which is read first then.
-    let early = identify(now, door, &request.head, &request.peer, &url, None).await;
+    let early = identify(now, accepted_callers, &request.head, &request.peer, &url, None).await;
     let early = match early {
         Identified::NeedsBody => None,
         Identified::Denied(denied) => return refuse(deny(denied, access)),
         Identified::Caller(caller) => Some(admit(entrance, now, plan, door, caller, access).await?),
     };
-    let body = request.body(most).await.map_err(|error| Box::new(problem(error.status(), &error.to_string())))?;
+    let (body, envelope) = match envelope {
+        Some((body, envelope)) => (body, Some(envelope)),
+        None => (read_body(request, most).await?, None),
+    };
     let caller = match early {
         Some(caller) => caller,
-        None => match identify(now, door, &request.head, &request.peer, &url, Some(&body)).await {
+        None => match identify(now, accepted_callers, &request.head, &request.peer, &url, Some(&body)).await {
             Identified::Caller(caller) => admit(entrance, now, plan, door, caller, access).await?,
             Identified::Denied(denied) => {
                 return handshake::ping(request, now, door, &body).ok_or_else(|| Box::new(deny(denied, access)));
@@ -120,7 +156,7 @@ async fn route(
     let key = Key::of(&request.head)
         .map_err(|_| Box::new(problem(StatusCode::BAD_REQUEST, "The header `Idempotency-Key` is not valid")))?;
     let sender = Sender::new(plan.name(), &caller, &now.settings.callers, request, &body);
-    let (message, keyed) = checked(entrance, plan, message, key, sender, access).await?;
+    let (message, keyed) = checked(entrance, plan, (message, envelope), key, sender, access).await?;
     let delivered = deliver(&entrance.shared, plan, door, message, keyed.as_ref()).await;
     Ok(match (delivered.map_err(|reason| fail(&reason, access))?, &door.response) {
         (Delivered::Replied(reply), _) => respond(entrance, plan, &request.head, reply, access).await,
@@ -132,7 +168,7 @@ async fn route(
 }
 
 /// Takes a part of one of the listener's limits for a request.
-fn share<'s>(
+pub(super) fn share<'s>(
     shares: &'s Shares,
     plan: &Plan,
     amount: usize,
@@ -154,7 +190,7 @@ fn fail(reason: &Undelivered, access: &mut Access) -> Refused {
 async fn checked(
     entrance: &Entrance,
     plan: &Arc<Plan>,
-    mut message: Message,
+    (mut message, envelope): (Message, Option<Envelope>),
     key: Option<Key>,
     sender: Sender,
     access: &mut Access,
@@ -163,11 +199,15 @@ async fn checked(
     let (plan, bytes) = (Arc::clone(plan), weight(&message));
     let work = move || {
         let (route, door) = (plan.name(), plan.door()?);
-        let converted = form::to_json(&mut message, plan.limits());
+        let converted = match envelope.zip(door.soap.as_ref()) {
+            Some((envelope, operation)) => soap::unpack(envelope, operation, &mut message, plan.limits()),
+            None => form::to_json(&mut message, plan.limits()),
+        };
+        let verdict = converted.and_then(|()| check(&plan, &mut message, sender.value.clone()));
         // After the conversion, the order of a form's fields makes no difference.
         let keyed = key.map(|key| KeyedRequest::new(&key, route, door, &sender, &message));
         sender.mark(&mut message, route, door, keyed.as_ref(), &signer);
-        Some((converted.and_then(|()| check(&plan, &message, sender.value)), message, keyed))
+        Some((verdict, message, keyed))
     };
     let Some((verdict, message, keyed)) = entrance.shared.large.run(bytes, work).await.flatten() else {
         return refuse(server::problem(StatusCode::INTERNAL_SERVER_ERROR));
@@ -242,7 +282,7 @@ pub(super) fn limits(response: &mut Response, rate: Rate, quota: Quota) {
     headers.insert("ratelimit-reset", seconds(quota.reset).into());
 }
 
-fn deny(denied: Denied, access: &mut Access) -> Response {
+pub(super) fn deny(denied: Denied, access: &mut Access) -> Response {
     match denied {
         Denied::Unidentified(reason) => {
             access.denied = Some(reason);

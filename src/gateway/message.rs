@@ -52,7 +52,7 @@ pub(super) fn of_request(
 }
 
 /// Returns the value of a header that must not come twice.
-fn one(head: &Parts, name: &HeaderName) -> Result<Option<Text>, Failure> {
+pub(super) fn one(head: &Parts, name: &HeaderName) -> Result<Option<Text>, Failure> {
     let mut values = head.headers.get_all(name).iter();
     let first = values.next();
     if values.next().is_some() {
@@ -62,7 +62,7 @@ fn one(head: &Parts, name: &HeaderName) -> Result<Option<Text>, Failure> {
 }
 
 /// Checks the value of a header or a parameter.
-fn text<'v>(name: &str, value: &'v [u8]) -> Result<&'v str, Failure> {
+pub(super) fn text<'v>(name: &str, value: &'v [u8]) -> Result<&'v str, Failure> {
     if value.len() > LONGEST {
         return Err(refused(Kind::Limit, format!("the value of `{name}` is longer than {LONGEST} bytes")));
     }
@@ -72,6 +72,6 @@ fn text<'v>(name: &str, value: &'v [u8]) -> Result<&'v str, Failure> {
     std::str::from_utf8(value).map_err(|_| refused(Kind::Syntax, format!("the value of `{name}` is not UTF-8")))
 }
 
-fn repeated(name: &str) -> Failure {
+pub(super) fn repeated(name: &str) -> Failure {
     refused(Kind::Syntax, format!("`{name}` comes more than once"))
 }

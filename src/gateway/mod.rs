@@ -18,6 +18,7 @@ mod quotas;
 mod repeated;
 mod sender;
 mod shares;
+mod soap;
 mod table;
 
 use std::collections::BTreeMap;

@@ -10,10 +10,13 @@ use crate::endpoint::settings::Method;
 use crate::route::Plan;
 use crate::route::plan::door::Door;
 
+use super::soap::Service;
+
 /// The routes of one listener.
 #[derive(Default)]
 pub(super) struct Table {
     paths: Router<Vec<Arc<Plan>>>,
+    services: BTreeMap<String, Arc<Service>>,
 }
 
 /// The result of a search.
@@ -38,11 +41,20 @@ impl Table {
                 by_path.entry(&door.path).or_default().push(Arc::clone(plan));
             }
         }
-        let mut paths = Router::new();
+        let (mut paths, mut services) = (Router::new(), BTreeMap::new());
         for (path, plans) in by_path {
+            services.extend(Service::of(path, &plans).map(|service| (path.to_owned(), Arc::new(service))));
             let _conflict = paths.insert(path, plans);
         }
-        Self { paths }
+        Self { paths, services }
+    }
+
+    /// Returns the SOAP service at the path of a request.
+    pub(super) fn service(&self, path: &str) -> Option<&Arc<Service>> {
+        if self.services.is_empty() {
+            return None;
+        }
+        self.services.get(&self.paths.at(path).ok()?.value.first()?.door()?.path)
     }
 
     /// Finds the route of a request. No path is normalized.

@@ -135,11 +135,12 @@ pub(crate) fn read<T>(
         }
         let mut redacted = answer.clone();
         Secrets::default().with(marked(answer)).redact(&mut redacted, limits.body_bytes);
-        let Failure { reason, path, violations, author, .. } = reader(&redacted).err().unwrap_or_else(|| Failure {
-            author: Author::Reporter(Box::default()),
-            ..Failure::permanent(failure.kind, "the answer is refused because of a value that contains a secret")
-        });
-        Failure { reason, path, violations, author, ..failure }
+        let Failure { reason, path, violations, author, fault, .. } =
+            reader(&redacted).err().unwrap_or_else(|| Failure {
+                author: Author::Reporter(Box::default()),
+                ..Failure::permanent(failure.kind, "the answer is refused because of a value that contains a secret")
+            });
+        Failure { reason, path, violations, author, fault, ..failure }
     })
 }
 

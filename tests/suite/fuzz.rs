@@ -12,6 +12,8 @@ mod documents;
 mod tables;
 #[path = "../../fuzz/fuzz_targets/targets.rs"]
 mod targets;
+#[path = "../../fuzz/fuzz_targets/vendors.rs"]
+mod vendors;
 
 /// Number of mutations per seed.
 const EACH: u64 = 300;
@@ -87,6 +89,7 @@ fn xml() {
     let mut seeds = files("examples/messages", "xml");
     seeds.extend([
         b"<?xml version=\"1.0\" encoding=\"UTF-8\"?><!-- c --><a:b xmlns:a='u' a:c='1&#10;2'><![CDATA[x]]>&lt;<?p i?></a:b>".to_vec(),
+        b"<!DOCTYPE a PUBLIC '-//A//EN' \"a.dtd\"><?p?><a/>".to_vec(),
         b"<a xmlns='u'><b xmlns=''/><c xml:lang=\"de\">\xc3\xa9</c></a>".to_vec(),
     ]);
     let (accepted, refused) = run(documents::xml, &seeds, EACH);
@@ -169,5 +172,52 @@ fn links() {
 fn graphql() {
     let seeds = [r#"query Q($a: A = {b: "}"}) { c(d: """ \""" """) }"#, "# é\nfragment F on A { b } { ...F }"];
     let (accepted, refused) = run(targets::graphql, &seeds.map(Vec::from), EACH * 5);
+    assert!(accepted > 100 && refused > 100, "{accepted} accepted, {refused} refused");
+}
+
+#[test]
+fn wsdl() {
+    let seeds = [files("tests/peers", "wsdl"), files("tests/cases/field/xml-dataset", "xsd")].concat();
+    let (accepted, refused) = run(vendors::wsdl, &seeds, EACH);
+    assert!(accepted > 10 && refused > 100, "{accepted} accepted, {refused} refused");
+}
+
+#[test]
+fn openapi() {
+    let seeds = [
+        "openapi: 3.0.0\ncomponents:\n  schemas:\n    A: &a { discriminator: { propertyName: kind }, nullable: true }\n    \
+         B: { allOf: [$ref: '#/components/schemas/A'], properties: { a: { items: *a } } }\n",
+        r##"{"swagger": "2.0", "definitions": {"A": {"oneOf": [{"$ref": "#/definitions/A"}], "pattern": "a"}}}"##,
+    ];
+    let (accepted, refused) = run(vendors::openapi, &seeds.map(Vec::from), EACH * 2);
+    assert!(accepted > 50 && refused > 100, "{accepted} accepted, {refused} refused");
+}
+
+#[test]
+fn pattern() {
+    let seeds = [r"^(?!\s*$)[\w-\.]{1,3}\b", r"(?<q>a|[^\u00e4-\u{1F600}])+?\k<q>(?<=\cJ)\1"];
+    let (accepted, refused) = run(vendors::pattern, &seeds.map(Vec::from), EACH);
+    assert!(accepted > 100 && refused > 100, "{accepted} accepted, {refused} refused");
+}
+
+#[test]
+fn envelope() {
+    let start = "<s:Envelope xmlns:s='http://www.w3.org/2003/05/soap-envelope' xmlns='u'>";
+    let seeds = [
+        "<s:Header><h s:mustUnderstand='1' a='>'/></s:Header><s:Body><!--<a>--><a><![CDATA[</a>]]><a/></a></s:Body>",
+        "<s:Body><s:Fault><s:Code><s:Value>s:Sender</s:Value></s:Code><s:Detail>é<a/></s:Detail></s:Fault></s:Body>",
+    ];
+    let seeds = seeds.map(|content| format!("{start}{content}</s:Envelope>").into_bytes());
+    let (accepted, refused) = run(vendors::envelope, &seeds, EACH * 10);
+    assert!(accepted > 50 && refused > 100, "{accepted} accepted, {refused} refused");
+}
+
+#[test]
+fn multipart() {
+    let seeds = [
+        "--p\r\n\r\n<a><Include xmlns='http://www.w3.org/2004/08/xop/include' href='cid:b'/></a>\r\n--p\r\nContent-ID: <b>\r\n\r\nx\r\n--p--",
+        "text\n--p\nContent-Disposition: form-data;\n name=\"a\\\"\"\nContent-Transfer-Encoding: base64\n\nb2Fr\n--p--\n",
+    ];
+    let (accepted, refused) = run(vendors::multipart, &seeds.map(Vec::from), EACH * 5);
     assert!(accepted > 100 && refused > 100, "{accepted} accepted, {refused} refused");
 }

@@ -65,6 +65,7 @@ mod transient_exchanges;
 mod unresponsive;
 mod unavailable;
 mod upgrade;
+mod vendors;
 mod verbatim;
 mod waits;
 mod well_formed;

@@ -19,8 +19,8 @@ const NO_ERROR: [&str; 2] = [
 
 /// Errors of our reader for documents that libxml2 accepts.
 const STRICTER: [&str; 1] = [
-    // The bus does not need document types, and they are a security risk.
-    "a document type declaration is not allowed",
+    // Declarations can define entities, which are a security risk.
+    "internal subset",
 ];
 
 /// One document per production of the grammar.

@@ -3,6 +3,7 @@
 mod answer;
 mod request;
 mod secrets;
+mod soap;
 mod target;
 
 use std::collections::BTreeMap;
@@ -20,6 +21,7 @@ use crate::message::{Class, Kind, Message};
 
 use super::shared_rate::SharedRates;
 
+pub(crate) use soap::{SoapHeaders, UsernameToken};
 pub use target::Target;
 
 /// The time for a look at a target.

@@ -8,6 +8,7 @@ use trunkline_http::signature;
 use url::Url;
 
 use crate::endpoint::HttpRequest;
+use crate::format::soap;
 use crate::message::Message;
 
 use super::Target;
@@ -28,8 +29,11 @@ impl Target {
     }
 
     /// Returns the signed request for a message.
-    pub(super) fn request(&self, to: &HttpRequest, message: Message) -> Result<Request, String> {
+    pub(super) fn request(&self, to: &HttpRequest, mut message: Message) -> Result<Request, String> {
         let path = self.below(to)?;
+        if let Some(elements) = to.is_soap.then(|| self.soap.write()).filter(|elements| !elements.is_empty()) {
+            message.body = soap::add_headers(&message.body, &elements).into();
+        }
         let method = to.method.parse().map_err(|_| format!("`{}` is not an HTTP method", to.method))?;
         let mut headers = HeaderMap::new();
         let id = message.properties.message_id.as_deref().unwrap_or_default();

@@ -14,7 +14,7 @@ use crate::endpoint::store::Name;
 use crate::message::{Message, Text};
 use crate::redaction::Secrets;
 
-use super::answer;
+use super::{SoapHeaders, answer};
 
 /// The space of the targets' rates in the store. The rates of callers have the name of a route there.
 const RATES: &str = "(targets)";
@@ -26,6 +26,7 @@ pub struct Target {
     pub(super) url: String,
     /// The scheme and the keys with which requests are signed.
     pub(super) signature: Option<(Scheme, Vec<Key>)>,
+    pub(super) soap: SoapHeaders,
     /// The secrets of the settings.
     pub(super) secrets: Secrets,
     /// The part of them that is also removed from an error that the route accepts.
@@ -53,6 +54,7 @@ impl Target {
         Ok(Self {
             url: settings.url.as_str().trim_end_matches('/').to_owned(),
             signature,
+            soap: SoapHeaders::default(),
             with_tokens: Mutex::new((Vec::new(), [secrets.clone(), certain.clone()])),
             secrets,
             certain,
@@ -60,6 +62,11 @@ impl Target {
             answer_bytes: settings.answer_bytes,
             client: Client::new(settings)?,
         })
+    }
+
+    /// Adds header elements to each SOAP request.
+    pub(crate) fn with_soap(self, soap: SoapHeaders) -> Self {
+        Self { soap, ..self }
     }
 
     /// Sends a request as soon as the rate of all instances allows it. The client limits the rate of this instance.

@@ -29,7 +29,7 @@ pub(super) fn run(dir: &Path, reference: Option<&str>, folder: Option<&Path>) ->
     }
 }
 
-/// Writes a page for each contract of the project. An XSD with several root elements gets a page for each of them.
+/// Writes a page for each contract of the project. A file with several roots gets a page for each of them.
 fn all(dir: &Path, folder: &Path) -> Result<Exit, Exit> {
     let project = Project::load(dir, &Environment::of_process());
     if let Some(end) = output::refuse_broken(&project) {
@@ -40,18 +40,20 @@ fn all(dir: &Path, folder: &Path) -> Result<Exit, Exit> {
     for name in project.contracts.names() {
         let roots = match project.contracts.resolve(name) {
             Ok(contract) if contract.xml_schema().is_none_or(|(_, root)| root.is_some()) => vec![name.to_owned()],
-            Ok(contract) => {
-                let roots = contract.xml_schema().map(|(schema, _)| schema.roots()).unwrap_or_default();
-                roots.iter().map(|root| format!("{name}#{}", root.local)).collect()
+            _ => {
+                let roots = project.contracts.roots(name).unwrap_or_default();
+                // The schemas inside the operations of an OpenAPI file have no names, so only those in use get a page.
+                let references = roots.iter().map(|root| (root, format!("{name}#{root}")));
+                let has_page = |(root, reference): &(&String, String)| {
+                    !root.starts_with("/paths/") || !users_in(&project, reference).is_empty()
+                };
+                references.filter(has_page).map(|(_, reference)| reference).collect()
             }
-            Err(_) => Vec::new(),
         };
         for reference in roots {
             let contract = project.contracts.resolve(&reference).ok();
             let text = contract.and_then(|contract| page(&contract, &users_in(&project, &reference), &limits));
-            pages.extend(
-                text.map(|text| (folder.join(format!("{}.md", reference.replace('#', "."))), text + "\n" + MARK)),
-            );
+            pages.extend(text.map(|text| (folder.join(file_name(&reference)), text + "\n" + MARK)));
         }
     }
     // Check all files first, so that nothing is written if one of them must not be overwritten.
@@ -71,6 +73,14 @@ fn all(dir: &Path, folder: &Path) -> Result<Exit, Exit> {
     }
     let list: String = pages.iter().map(|(path, _)| format!("{}\n", path.display())).collect();
     Ok(output::data(&list))
+}
+
+/// Returns the path of a page. The root of a reference comes from a schema, so it cannot add folders.
+fn file_name(reference: &str) -> String {
+    match reference.split_once('#') {
+        Some((name, root)) => format!("{name}.{}.md", root.trim_start_matches('/').replace('/', ".")),
+        None => format!("{reference}.md"),
+    }
 }
 
 fn no_root(reference: &str) -> Exit {

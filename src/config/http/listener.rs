@@ -31,7 +31,8 @@ pub struct Listener {
     pub trusted_proxies: Vec<String>,
     /// The origins of web pages that may call routes (CORS), such as `https://shop.example.com`.
     pub origins: Vec<String>,
-    /// Whether everybody who reaches the listener can read the OpenAPI document of its routes at `/openapi.json`.
+    /// Whether everybody who reaches the listener can read the OpenAPI document of its routes at `/openapi.json`,
+    /// and the WSDL of each SOAP service.
     pub openapi: bool,
     /// The limits of requests and connections.
     pub limits: ListenerLimits,

@@ -16,6 +16,7 @@ mod claim_path;
 mod egress;
 mod listener;
 mod review;
+mod soap;
 mod target;
 
 use std::collections::BTreeMap;
@@ -31,6 +32,7 @@ use super::units::{Duration, Size};
 pub use caller::Caller;
 pub use listener::{Listener, ListenerLimits};
 pub(crate) use review::review;
+pub use soap::{TargetSoap, UsernameToken};
 pub use target::Target;
 
 /// HTTP: the listeners on which callers reach routes, the callers, and the systems that routes call.

@@ -12,6 +12,7 @@ use crate::config::units::Size;
 
 use super::Rate;
 use super::caller::Signature;
+use super::soap::TargetSoap;
 
 /// A system that routes call or send to.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
@@ -27,6 +28,8 @@ pub struct Target {
     pub oauth: Option<OAuth>,
     /// Headers for each request, such as an API key. They replace headers of a route with the same name.
     pub headers: BTreeMap<String, String>,
+    /// The header elements for each SOAP request, such as a login.
+    pub soap: TargetSoap,
     /// The certificates, if the target needs others than a public web site.
     pub tls: TargetTls,
     /// The URL of an HTTP proxy. The proxy settings of the environment are ignored.
@@ -111,6 +114,7 @@ impl Default for Target {
             bearer: None,
             oauth: None,
             headers: BTreeMap::new(),
+            soap: TargetSoap::default(),
             tls: TargetTls::default(),
             proxy: None,
             private: false,
@@ -157,7 +161,10 @@ impl Target {
             }
             None => None,
         };
-        http::Target::with_secrets(settings, signature, &self.hidden).map_err(|error| error.to_string())
+        let password = self.soap.username_token.iter().map(|token| token.password.clone());
+        let hidden: Vec<String> = self.hidden.iter().cloned().chain(password).collect();
+        let target = http::Target::with_secrets(settings, signature, &hidden).map_err(|error| error.to_string())?;
+        Ok(target.with_soap(self.soap.headers()?))
     }
 
     fn authentication(&self) -> Result<Option<Authentication>, String> {

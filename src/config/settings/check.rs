@@ -80,6 +80,12 @@ impl Settings {
             store.check(&mut add);
         }
         self.http.check(folder, &mut add);
+        for (url, path) in &self.schemas.locations {
+            if !folder.join(&self.directories.schemas).join(path).exists() {
+                let message = format!("`{path}` is not in `{}/`", self.directories.schemas);
+                add(&["schemas", "locations", url], message, "write a path below the folder of schemas");
+            }
+        }
         for (name, value) in [("depth", self.limits.depth), ("nodes", self.limits.nodes)] {
             if value == 0 {
                 add(&["limits", name], format!("a limit of 0 for `{name}` refuses every message"), "write 1 or more");

@@ -44,6 +44,24 @@ pub struct HttpSource {
     /// The response to an accepted message in a route without `reply`. If omitted, it has the id of the message.
     #[serde(default)]
     pub response: Option<FixedResponse>,
+    /// Takes the document out of a SOAP envelope, and answers with an envelope or a fault. Write `soap: {}` for the
+    /// defaults. Several such routes can share a path if they accept different root elements.
+    #[serde(default)]
+    pub soap: Option<Spanned<SoapSource>>,
+}
+
+/// A route as an operation of a SOAP service. It accepts the versions 1.1 and 1.2.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct SoapSource {
+    /// The name of the operation in the WSDL. If omitted, it is the name of the root element.
+    #[serde(default)]
+    pub operation: Option<Spanned<String>>,
+    /// The header elements that the route understands, as contracts such as `erp#Tenant`. Each is validated, and
+    /// becomes a header of the message with its XML, such as `soap-Tenant`.
+    #[serde(default)]
+    pub headers: Vec<Spanned<String>>,
 }
 
 /// A method.
@@ -139,6 +157,11 @@ pub struct HttpTarget {
     /// The form of the body; `document` if omitted.
     #[serde(default)]
     pub body: BodyForm,
+    /// The notation of arrays and objects in query parameters and in the fields of `body: form`, by name, such as
+    /// `{ tags: { style: form, explode: false } }`. The name `*` stands for all others. Without a style, an array is
+    /// repeated in a form, and anything else is JSON text.
+    #[serde(default)]
+    pub styles: BTreeMap<String, Spanned<ParameterStyle>>,
     /// Puts the document into a SOAP envelope, and takes the answer out of its envelope. A fault is a failure.
     #[serde(default)]
     pub soap: Option<Soap>,
@@ -182,6 +205,35 @@ pub enum BodyForm {
     None,
     /// A form with the path of each value as its name, such as `metadata[order]=1`. Stripe and PHP read this notation.
     NestedForm,
+    /// The document is a string, which is sent as `text/plain` in UTF-8. `headers` can set another `Content-Type`.
+    Text,
+}
+
+/// The notation of a parameter, as OpenAPI defines it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ParameterStyle {
+    /// The style; `form` if omitted.
+    pub style: Style,
+    /// Whether each item or member is a parameter of its own. If omitted, it is true for `form` and `deepObject`.
+    pub explode: Option<bool>,
+}
+
+/// A style of OpenAPI.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub enum Style {
+    /// `tags=a&tags=b`, or `tags=a,b` without `explode`.
+    #[default]
+    Form,
+    /// `tags=a%20b`.
+    SpaceDelimited,
+    /// `tags=a%7Cb`.
+    PipeDelimited,
+    /// `filter[state]=open`. Items have their index, such as `tags[0]=a`.
+    DeepObject,
 }
 
 /// A SOAP operation.
@@ -194,6 +246,14 @@ pub struct Soap {
     /// The action, such as `urn:erp:order:create`.
     #[serde(default)]
     pub action: Option<String>,
+    /// Header elements by their contracts. Each value is a jq expression that returns the content of the element, such
+    /// as `{ 'erp#Session': '{ id: $headers.session }' }`. An element whose value is `null` is omitted.
+    #[serde(default)]
+    pub headers: BTreeMap<String, Spanned<String>>,
+    /// Header elements without a contract: jq expressions that return an element as `fromxml` does, such as
+    /// `{ name: "Tenant", ns: "urn:erp", children: [.tenant] }`, or `null`.
+    #[serde(default)]
+    pub elements: Vec<Spanned<String>>,
 }
 
 /// A version of SOAP.

@@ -7,7 +7,10 @@ mod kinds;
 use std::time::Duration;
 
 pub use amqp::{AmqpBinding, AmqpSource, AmqpTarget, ExchangeKind, HeaderValue, Matching};
-pub use http::{AcceptedCallers, BodyForm, FixedResponse, GraphQl, HttpSource, HttpTarget, Method, Soap, SoapVersion};
+pub use http::{
+    AcceptedCallers, BodyForm, FixedResponse, GraphQl, HttpSource, HttpTarget, Method, ParameterStyle, Soap,
+    SoapSource, SoapVersion, Style,
+};
 pub use kinds::{Endpoint, Kind};
 
 pub use crate::route::kind::{SourceKind, TargetKind, WithEndpoint, with_endpoint};

@@ -26,10 +26,47 @@ fn unescape(part: &[u8]) -> Vec<u8> {
     percent_decode(&spaced).collect()
 }
 
-/// Converts a body to a JSON object if it is a form. A field that comes several times becomes an array.
+/// Returns the object of a form's fields. A field that comes several times becomes an array.
+pub(super) fn document(fields: impl IntoIterator<Item = (Text, Value)>) -> Value {
+    let mut members: BTreeMap<Text, Vec<Value>> = BTreeMap::new();
+    for (name, value) in fields {
+        members.entry(name).or_default().push(value);
+    }
+    let member = |(name, values): (Text, Vec<Value>)| match <[Value; 1]>::try_from(values) {
+        Ok([only]) => (name, only),
+        Err(several) => (name, Value::array(several)),
+    };
+    members.into_iter().map(member).collect()
+}
+
+/// Replaces the body of a message with a document.
+pub(crate) fn replace(message: &mut Message, document: &Value) {
+    message.body = json::compact(document).into();
+    message.properties.content_type = Some(Text::borrowed("application/json"));
+    message.properties.content_encoding = None;
+}
+
+/// Returns the content type of a document that is labeled as a form, as `curl -d` does. No form begins like JSON or
+/// XML, because it encodes braces, quotes and `<`. Only the brackets of nested names often stay as they are.
+fn true_type(body: &[u8], limits: &Limits) -> Option<&'static str> {
+    let text = Charset::of_mark(body).map_or(body, |(_, rest)| rest).trim_ascii();
+    match text.first()? {
+        b'<' => Some("application/xml"),
+        b'{' | b'"' => Some("application/json"),
+        b'[' if !text.contains(&b'=') || text.ends_with(b"]") => Some("application/json"),
+        _ => (!text.contains(&b'=') && json::read(text, limits).is_ok()).then_some("application/json"),
+    }
+}
+
+/// Converts a body to a JSON object if it is a form.
 pub(crate) fn to_json(message: &mut Message, limits: &Limits) -> Result<(), Failure> {
     let content_type = message.properties.content_type.as_deref().unwrap_or_default();
     if !media_type(content_type).eq_ignore_ascii_case(MEDIA_TYPE) {
+        return Ok(());
+    }
+    if let Some(other) = true_type(&message.body, limits) {
+        let parameters = content_type.find(';').and_then(|at| content_type.get(at..)).unwrap_or_default();
+        message.properties.content_type = Some(format!("{other}{parameters}").into());
         return Ok(());
     }
     let encoding = Encoding::of(message).map_err(|reason| refused(Kind::ContentType, reason))?;
@@ -38,7 +75,7 @@ pub(crate) fn to_json(message: &mut Message, limits: &Limits) -> Result<(), Fail
         return Err(refused(Kind::ContentType, "a compressed form is not supported; send it uncompressed".to_owned()));
     }
     let charset = encoding.charset.unwrap_or(Charset::Utf8);
-    let mut members: BTreeMap<Text, Vec<Value>> = BTreeMap::new();
+    let mut decoded = Vec::new();
     for (number, [name, value]) in (1..).zip(fields(&message.body)) {
         if number > limits.nodes {
             return Err(refused(Kind::Limit, format!("the form has more than {} fields", limits.nodes)));
@@ -47,15 +84,9 @@ pub(crate) fn to_json(message: &mut Message, limits: &Limits) -> Result<(), Fail
             Ok(text) => Ok(Text::from(&*text)),
             Err(invalid) => Err(refused(Kind::Syntax, format!("field {number} of the form: {}", invalid.message))),
         };
-        members.entry(decode(&name)?).or_default().push(decode(&value)?.into());
+        decoded.push((decode(&name)?, decode(&value)?.into()));
     }
-    let member = |(name, values): (Text, Vec<Value>)| match <[Value; 1]>::try_from(values) {
-        Ok([only]) => (name, only),
-        Err(several) => (name, Value::array(several)),
-    };
-    message.body = json::compact(&members.into_iter().map(member).collect()).into();
-    message.properties.content_type = Some(Text::borrowed("application/json"));
-    message.properties.content_encoding = None;
+    replace(message, &document(decoded));
     Ok(())
 }
 

@@ -164,7 +164,7 @@ pub(crate) fn charset_of(content_type: &str) -> Option<&str> {
     Some(charset.trim().trim_matches('"'))
 }
 
-fn is_one_of(name: &str, names: &[&str]) -> bool {
+pub(super) fn is_one_of(name: &str, names: &[&str]) -> bool {
     names.iter().any(|one| one.eq_ignore_ascii_case(name))
 }
 

@@ -4,7 +4,10 @@
 mod document;
 pub(crate) mod form;
 mod labels;
+mod lines;
+mod multipart;
 mod relabel;
+pub(crate) mod soap;
 pub(crate) mod table;
 
 use std::borrow::Cow;
@@ -21,6 +24,8 @@ pub(crate) use document::Document;
 pub(crate) use labels::{charset_of, content_encoding, media_type, names_format};
 pub(crate) use relabel::{relabel, remove_descriptions};
 
+/// The content type of a text that a route writes.
+pub(crate) const PLAIN_TEXT: &str = "text/plain; charset=utf-8";
 /// The factor by which a compressed body may expand. It is limited because only the compressed size counts in flight.
 const EXPANSION: usize = 100;
 /// The size in bytes to which every compressed body may expand.
@@ -46,24 +51,47 @@ pub(crate) fn read(
     let unreadable = |reason| Failure { stage, ..Failure::permanent(Kind::ContentType, reason) };
     check_format(message, contract).map_err(unreadable)?;
     let (bytes, charset) = plain(message, limits, stage)?;
-    let text = contract.map_or(Format::Json, Contract::format).decode(&bytes, charset, limits);
     let invalid = |violation: Violation| match contract {
         Some(contract) => Violations::from(violation).of_contract(contract.reference()),
         None => violation.into(),
     };
-    let document = text.map_err(invalid).and_then(|text| match contract {
-        Some(contract) => contract.read_text(&text, limits),
-        None => json::read_text(&text, limits).map_err(invalid),
-    });
+    let format = contract.map_or(Format::Json, Contract::format);
+    let content_type = message.properties.content_type.as_deref().filter(|_| format == Format::Json);
+    let document = match content_type.and_then(|label| read_notation(label, &bytes, charset, limits)) {
+        Some(read) => read.map_err(invalid).and_then(|document| {
+            contract.map_or(Ok(()), |contract| contract.validate(&document, limits)).map(|()| document)
+        }),
+        None => format.decode(&bytes, charset, limits).map_err(invalid).and_then(|text| match contract {
+            Some(contract) => contract.read_text(&text, limits),
+            None => json::read_text(&text, limits).map_err(invalid),
+        }),
+    };
     document.map_err(|violations| failure(violations, stage))
 }
 
-/// Returns the text of an XML body, without its byte order mark.
-pub(crate) fn xml_text(message: &Message, limits: &Limits) -> Result<String, Failure> {
-    let stage = Stage::Process;
-    let (bytes, charset) = plain(message, limits, stage)?;
-    let text = Format::Xml.decode(&bytes, charset, limits);
-    text.map(Cow::into_owned).map_err(|violation| failure(violation.into(), stage))
+/// Reads a body whose content type names a notation of JSON values: NDJSON or a multipart form.
+fn read_notation(
+    content_type: &str,
+    bytes: &[u8],
+    charset: Option<Charset>,
+    limits: &Limits,
+) -> Option<Result<Value, Violation>> {
+    if lines::is_named_by(content_type) {
+        return Some(Format::Json.decode(bytes, charset, limits).and_then(|text| lines::read(&text, limits)));
+    }
+    multipart::is_named_by(content_type).then(|| multipart::read(content_type, bytes, limits))
+}
+
+/// Whether a content type names NDJSON or a multipart form.
+pub(crate) fn names_notation(content_type: &str) -> bool {
+    lines::is_named_by(content_type) || multipart::is_named_by(content_type)
+}
+
+/// Returns the body for a document that is a string.
+pub(crate) fn text(document: &Value) -> Result<Bytes, Failure> {
+    let refused =
+        || Failure::permanent(Kind::Mapping, format!("a text body needs a string, not {}", document.type_name()));
+    document.as_str().map(|text| Bytes::copy_from_slice(text.as_bytes())).ok_or_else(refused)
 }
 
 /// Returns the name that HTTP has for the compression of a body. AMQP clients have several others.
@@ -119,7 +147,7 @@ fn kind_of(violations: &Violations) -> Kind {
     let rule = violations.iter().next().map(|first| first.rule.as_str()).unwrap_or_default();
     match rule.split('-').next().unwrap_or_default() {
         "limit" => Kind::Limit,
-        "json" | "xml" | "csv" => Kind::Syntax,
+        "json" | "xml" | "csv" | "multipart" => Kind::Syntax,
         "convert" => Kind::Conversion,
         "internal" => Kind::Internal,
         _ => Kind::Contract,

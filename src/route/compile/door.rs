@@ -51,7 +51,12 @@ impl Compiler<'_> {
             let message = format!("`{}` is a secret of the caller", header.value);
             self.error(codes::VALUE_INVALID, &header.span, message, "remove it, and use `$caller` in `allow`");
         }
+        let soap = match &http.soap {
+            Some(soap) => Some(self.soap_operation(soap, http, route)?),
+            None => None,
+        };
         Some(Door {
+            soap,
             listener: listener?,
             path: http.path.value.clone(),
             method,

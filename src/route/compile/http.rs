@@ -7,12 +7,11 @@ use std::sync::Arc;
 
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{codes, did_you_mean};
-use crate::endpoint::settings::{BodyForm, HttpTarget, SoapVersion};
-use crate::format::soap;
+use crate::endpoint::settings::{BodyForm, HttpTarget};
 use crate::message::Text;
 use crate::route::engine::expression::Expression;
 use crate::route::engine::http::graphql_query::is_query;
-use crate::route::engine::http::{Body, Operation, Segment};
+use crate::route::engine::http::{Body, Operation, Segment, Styles};
 use crate::route::engine::target::Target;
 use crate::transform::Wanted;
 
@@ -30,6 +29,7 @@ impl Compiler<'_> {
         let success = self.answer_expression("success", http.success.as_ref());
         let next_page = self.answer_expression("next_page", http.next_page.as_ref());
         self.overridden_keys(http);
+        self.unused_styles(http);
         if let Some(written) = http.next_page.as_ref().filter(|_| method.has_body()) {
             let hint = "add `method: GET`, or remove `next_page`";
             self.error(codes::STEP_SHAPE, &written.span, "`next_page` needs a request without a body", hint);
@@ -45,6 +45,7 @@ impl Compiler<'_> {
             query: query?,
             headers: headers?,
             body: body?,
+            styles: Styles(http.styles.iter().map(|(name, style)| (name.clone(), style.value)).collect()),
             success: success?.map(Arc::new),
             next_page: next_page?,
             id_header: http.idempotency_header.as_ref().map(|name| Text::from(name.value.as_str())),
@@ -128,11 +129,7 @@ impl Compiler<'_> {
             return None;
         }
         if let Some(soap) = &http.soap {
-            let version = match soap.version {
-                SoapVersion::V11 => soap::Version::V11,
-                SoapVersion::V12 => soap::Version::V12,
-            };
-            return Some(Body::Soap { version, action: soap.action.as_deref().map(Text::from) });
+            return self.soap_body(soap);
         }
         let Some(graphql) = &http.graphql else { return Some(Body::Message(http.body)) };
         let variables = match &graphql.variables {

@@ -10,6 +10,7 @@ mod plan;
 mod reply;
 mod retry;
 mod set;
+mod soap;
 mod source;
 mod stateful;
 mod sub_route;
@@ -27,7 +28,8 @@ use crate::diagnostic::{Diagnostic, SourceFile, codes, did_you_mean};
 use crate::endpoint::topology::{QueueSizes, Topology};
 use crate::message::{Limits, Text};
 use crate::route::plan::durability::Durability;
-use crate::transform::{Documents, Entrance, Transform, Transforms, Use, Wanted};
+use crate::transform::lang::Tables;
+use crate::transform::{Documents, Embedded, Entrance, Transform, Transforms, Use, Wanted};
 
 pub use set::check_set;
 use stateful::Stateful;
@@ -217,8 +219,7 @@ impl Compiler<'_> {
         if let Some(transform) = &found {
             self.uses.push(transform.reached_by(self.flow.documents()));
             self.files.insert(transform.file().path.clone(), transform.file().clone());
-            self.made_of(transform.from().reference());
-            self.made_of(transform.to().reference());
+            transform.contracts().for_each(|contract| self.made_of(contract.reference()));
         }
         found
     }
@@ -242,8 +243,13 @@ impl Compiler<'_> {
 
     /// Compiles a jq expression.
     pub fn expression(&mut self, written: &Spanned<String>) -> Option<Expression> {
-        match Expression::compile(self.file, written, &self.library.limits) {
-            Ok(expression) => Some(expression).inspect(|expression| self.caller_members(expression, written)),
+        match Embedded::compile_with(self.file, written, &Tables::new(), Some(self.library.contracts)) {
+            Ok(program) => {
+                program.contracts().iter().for_each(|contract| self.made_of(contract.reference()));
+                let expression = Expression::of(program, &self.library.limits);
+                self.caller_members(&expression, written);
+                Some(expression)
+            }
             Err(diagnostics) => {
                 self.diagnostics.extend(diagnostics);
                 None

@@ -35,7 +35,10 @@ impl Compiler<'_> {
         let endpoints = breaker::endpoints(&steps);
         let breaker = self.breaker(route);
         let retries = self.retries(route, breaker.as_ref().filter(|_| !endpoints.is_empty()));
-        let Sources { queue: source, door, external } = sources?;
+        let Sources { queue: source, mut door, external } = sources?;
+        if let Some(operation) = door.as_mut().and_then(|door| door.soap.as_mut()) {
+            operation.response = self.soap_response(route, reply.as_ref().and_then(Option::as_ref));
+        }
         let source = &source;
         // Without a reply, the caller does not wait for the steps.
         if let Some(door) = door.as_ref().filter(|_| route.reply.is_some()) {

@@ -68,9 +68,16 @@ impl<'a> Paths<'a> {
             Ok(()) | Err(_) => path.to_owned(),
         };
         let routes = self.routes.entry((listener, same.clone())).or_default();
-        if let Some((other, _)) = routes.iter().find(|(_, other)| other.method == door.method) {
+        let competes = |other: &Door| match (&other.soap, &door.soap) {
+            (Some(theirs), Some(ours)) => theirs.root == ours.root || (ours.name.is_some() && theirs.name == ours.name),
+            _ => other.method == door.method,
+        };
+        if let Some((other, theirs)) = routes.iter().find(|(_, other)| competes(other)) {
             let message = format!("`{method} {same}` is already the entrance of the route `{}`", other.name());
-            return Some(at(message).hint("give each route a different path or method"));
+            return Some(at(message).hint(match theirs.soap.is_some() && door.soap.is_some() {
+                true => "SOAP routes share a path only with different root elements and operations",
+                false => "give each route a different path or method",
+            }));
         }
         if same != path
             && let Some((other, _)) = routes.first()

@@ -30,7 +30,12 @@ impl Expression {
     /// # Errors
     /// All errors in the expression.
     pub fn compile(file: &SourceFile, written: &Spanned<String>, limits: &Limits) -> Result<Self, Vec<Diagnostic>> {
-        let program = Arc::new(Embedded::compile(file, written, &Tables::new())?);
+        Ok(Self::of(Embedded::compile(file, written, &Tables::new())?, limits))
+    }
+
+    /// Creates the expression of a compiled program.
+    pub(crate) fn of(program: Embedded, limits: &Limits) -> Self {
+        let program = Arc::new(program);
         let uses = program.uses();
         let constant = if program.reads_input() || uses.contains(&true) {
             None
@@ -38,8 +43,8 @@ impl Expression {
             let outputs = program.run(&Value::Null, &Variables::default(), limits).unwrap_or_default();
             <[Value; 1]>::try_from(outputs).ok().map(|[value]| value)
         };
-        let source = written.value.split_whitespace().collect::<Vec<_>>().join(" ");
-        Ok(Self { caller: caller::Access::of(&program), program, source, uses, constant, is_key: false })
+        let source = program.source().split_whitespace().collect::<Vec<_>>().join(" ");
+        Self { caller: caller::Access::of(&program), program, source, uses, constant, is_key: false }
     }
 
     /// Returns the program.

@@ -13,6 +13,7 @@ use crate::route::engine::sequence::Sequence;
 use crate::route::engine::step::{Description, Flow, Step};
 use crate::route::model::Steps;
 use crate::route::ports::Handler;
+use crate::route::recovery::dead_letter::fault_headers;
 
 use super::Pattern;
 use super::split::has_no_steps;
@@ -25,7 +26,8 @@ use super::split::has_no_steps;
 /// another `call` in the `catch`, and end it with `fail` if the message must fail.
 ///
 /// In a `catch`, the headers `trunkline-failure-class`, `trunkline-failure-type`, `trunkline-failure-step` and
-/// `trunkline-failure-reason` describe the failure. The messages that the `catch` sends have these headers, too.
+/// `trunkline-failure-reason` describe the failure. A SOAP fault adds `trunkline-failure-code` and
+/// `trunkline-failure-detail`. The messages that the `catch` sends have these headers, too.
 ///
 /// A `catch` cannot handle a lost connection. It also cannot handle a message that the broker refuses, because the
 /// route sends its messages only after the last step. If the message is retried after a `catch`, all its calls are
@@ -122,32 +124,36 @@ impl Compiled {
         run.ports().handled(Handler::Try, Some(&run.original().properties), &failure);
         // The `catch` can undo the effects of earlier calls, so a later attempt must not reuse their replies.
         run.progress().begin_anew();
-        let before = tell(run, &failure);
+        let before = set_headers(run, describing(&failure));
         let flow = steps.run(run).await?;
-        for (name, value) in TOLD.into_iter().zip(before) {
-            match value {
-                Some(value) => drop(run.headers_mut().insert(Text::borrowed(name), value)),
-                None => drop(run.headers_mut().remove(name)),
-            }
-        }
+        set_headers(run, before);
         Ok(flow)
     }
 }
 
-/// The headers that describe the failure to a `catch`.
-const TOLD: [&str; 4] =
-    [header_names::FAILURE_CLASS, header_names::FAILURE_TYPE, header_names::FAILURE_STEP, header_names::FAILURE_REASON];
+/// Headers with their values. `None` stands for a missing header.
+type Told = Vec<(&'static str, Option<Field>)>;
 
-/// Writes the failure to the headers. Returns their previous values, because a `catch` can be inside another one.
-fn tell(run: &mut Run<'_>, failure: &Failure) -> [Option<Field>; 4] {
+/// Returns the headers that describe a failure to a `catch`.
+fn describing(failure: &Failure) -> Told {
     let reason: String = failure.reason.chars().take(500).collect();
-    let step = failure.step.as_deref().unwrap_or_default();
-    let told = [failure.class.name(), failure.kind.name(), step, &reason];
-    let mut before = [None, None, None, None];
-    for ((name, value), before) in TOLD.into_iter().zip(told).zip(&mut before) {
-        *before = run.headers_mut().insert(Text::borrowed(name), Field::text(value));
-    }
-    before
+    let always = [
+        (header_names::FAILURE_CLASS, failure.class.name()),
+        (header_names::FAILURE_TYPE, failure.kind.name()),
+        (header_names::FAILURE_STEP, failure.step.as_deref().unwrap_or_default()),
+        (header_names::FAILURE_REASON, &reason),
+    ];
+    let of_fault = fault_headers(failure).map(|(name, value)| (name, value.map(Field::text)));
+    always.into_iter().map(|(name, value)| (name, Some(Field::text(value)))).chain(of_fault).collect()
+}
+
+/// Sets or removes headers. Returns their previous values, because a `catch` can be inside another one.
+fn set_headers(run: &mut Run<'_>, headers: Told) -> Told {
+    let set = |(name, value): (&'static str, Option<Field>)| match value {
+        Some(value) => (name, run.headers_mut().insert(Text::borrowed(name), value)),
+        None => (name, run.headers_mut().remove(name)),
+    };
+    headers.into_iter().map(set).collect()
 }
 
 impl Step for Compiled {

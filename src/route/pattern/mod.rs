@@ -36,6 +36,7 @@ mod transform;
 mod validate;
 mod wire_tap;
 mod write_csv;
+mod write_text;
 
 use std::fmt;
 
@@ -113,6 +114,7 @@ patterns! {
     "log" => Log(log::Log);
     "read_csv" => ReadCsv(read_csv::ReadCsv);
     "write_csv" => WriteCsv(write_csv::WriteCsv);
+    "write_text" => WriteText(write_text::WriteText);
 }
 
 /// The settings of a pattern.

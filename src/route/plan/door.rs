@@ -5,7 +5,9 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::contract::Contract;
 use crate::endpoint::settings::{FixedResponse, Method};
+use crate::format::xml::ExpandedName;
 use crate::message::Text;
 use crate::route::engine::expression::Expression;
 
@@ -37,6 +39,26 @@ pub struct Door {
     pub response: Option<FixedResponse>,
     /// The position of the path in the file of the route.
     pub span: Range<usize>,
+    /// Set if the route is an operation of a SOAP service.
+    pub(crate) soap: Option<SoapOperation>,
+}
+
+/// A route as an operation of a SOAP service.
+#[derive(Debug)]
+pub(crate) struct SoapOperation {
+    /// The name in the WSDL.
+    pub(crate) name: Option<Text>,
+    /// The element in the body. Without one, the route gets the requests that no other route of the path accepts.
+    pub(crate) root: Option<ExpandedName>,
+    /// The header elements that the route understands.
+    pub(crate) headers: Vec<Arc<Contract>>,
+    /// The contract of the replies, if it is known.
+    pub(crate) response: Option<Arc<Contract>>,
+}
+
+/// Returns the root element of an XML contract, if it has only one.
+pub(crate) fn root_of(contract: &Contract) -> Option<&ExpandedName> {
+    contract.xml_schema()?.1
 }
 
 impl Door {
@@ -49,6 +71,11 @@ impl Door {
 /// Method and path, such as `POST /api/orders/{id}`.
 impl fmt::Display for Door {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.method.name(), self.path)
+        write!(f, "{} {}", self.method.name(), self.path)?;
+        match self.soap.as_ref().map(|soap| &soap.name) {
+            Some(Some(operation)) => write!(f, " (SOAP {operation})"),
+            Some(None) => f.write_str(" (SOAP)"),
+            None => Ok(()),
+        }
     }
 }

@@ -17,6 +17,8 @@ const REASON: usize = 2 << 10;
 const VIOLATIONS: usize = 4 << 10;
 /// The longest list of past failures, in bytes of JSON.
 const PAST: usize = 6 << 10;
+/// The longest detail of a fault, in bytes.
+const DETAIL: usize = 8 << 10;
 /// The longest step id and path, in bytes.
 const SHORT: usize = 512;
 /// The most bytes of the header [`names::DROPPED`].
@@ -92,6 +94,9 @@ pub fn dead_letter(
     if let Author::Participant(reply) = &failure.author {
         put(names::FAILURE_REPLY, reply, QUOTED);
     }
+    for (name, value) in fault_headers(failure) {
+        value.into_iter().for_each(|value| put(name, &value, DETAIL));
+    }
     if let Some(json) = past_json(past) {
         put(names::PAST, &json, PAST);
     }
@@ -117,6 +122,15 @@ pub fn dead_letter(
     message
 }
 
+/// Returns the headers for the fault of a participant, with their values if the failure has them.
+pub(crate) fn fault_headers(failure: &Failure) -> [(&'static str, Option<String>); 2] {
+    let fault = failure.fault.as_deref();
+    [
+        (names::FAILURE_CODE, fault.map(|fault| shorten(&fault.code, SHORT))),
+        (names::FAILURE_DETAIL, fault.and_then(|fault| Some(shorten(fault.detail.as_ref()?, DETAIL)))),
+    ]
+}
+
 /// Makes both sets of headers fit into one frame. Removes headers that cannot be encoded, then the details of the
 /// failure, then the largest headers of the message.
 fn fit(headers: &mut Headers, ours: &mut Headers, most: usize) {
@@ -130,7 +144,7 @@ fn fit(headers: &mut Headers, ours: &mut Headers, most: usize) {
     }
     let mut all = 4 + sizes.iter().map(|(size, _)| size).sum::<usize>() + if dropped.is_empty() { 0 } else { NOTE };
     let room = |ours: &Headers| most.saturating_sub(size_of_headers(ours).unwrap_or(most));
-    for detail in [names::FAILURE_REPLY, names::FAILURE_VIOLATIONS, names::PAST] {
+    for detail in [names::FAILURE_REPLY, names::FAILURE_DETAIL, names::FAILURE_VIOLATIONS, names::PAST] {
         if all > room(ours) {
             ours.remove(detail);
         }

@@ -207,7 +207,7 @@ impl Writer<'_> {
     fn message(&mut self, contract: &Contract) -> String {
         let reference = contract.reference();
         let name = self.name(&format!("contract {reference}"), reference);
-        let (file, root) = reference.split_once('#').unwrap_or((reference, ""));
+        let (file, root) = (contract.path(), reference.split_once('#').map_or("", |(_, root)| root));
         let folder = self.schemas.trim_matches('/');
         let message = match contract.format() {
             Format::Json => {
@@ -217,7 +217,7 @@ impl Writer<'_> {
                     "contentType": "application/json",
                     "payload": {
                         "schemaFormat": "application/schema+json",
-                        "schema": { "$ref": format!("./{folder}/{file}.json{root}") },
+                        "schema": { "$ref": format!("./{folder}/{file}{root}") },
                     },
                 })
             }
@@ -229,7 +229,7 @@ impl Writer<'_> {
                     "summary": format!("A document with the root element `{root}`."),
                     "payload": {
                         "schemaFormat": "application/xml",
-                        "schema": { "$ref": format!("./{folder}/{file}.xsd") },
+                        "schema": { "$ref": format!("./{folder}/{file}") },
                     },
                 })
             }

@@ -4,3 +4,4 @@ pub mod asyncapi;
 pub mod explain;
 pub mod graph;
 pub mod openapi;
+pub(crate) mod wsdl;

@@ -2,7 +2,7 @@
 //! from the plans, so it matches the running routes.
 //!
 //! The document contains the schemas of all contracts, so it needs no other file. It omits routes that only webhooks
-//! call, because their senders define the requests.
+//! call, because their senders define the requests, and SOAP operations, which have a WSDL.
 
 mod responses;
 mod schemas;
@@ -54,7 +54,7 @@ pub fn openapi<'a>(
         schemes: Schemes::new(callers),
     };
     for plan in plans {
-        if let Some(door) = plan.door().filter(|door| door.listener.as_str() == listener.name) {
+        if let Some(door) = plan.door().filter(|door| door.listener.as_str() == listener.name && door.soap.is_none()) {
             writer.route(plan, door);
         }
     }

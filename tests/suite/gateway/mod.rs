@@ -1,5 +1,6 @@
 //! The HTTP gateway as callers and participants see it: the real program with RabbitMQ.
 
+mod bodies;
 pub(crate) mod bus;
 mod callers;
 mod defaults;
@@ -16,6 +17,7 @@ mod replies;
 mod requests;
 mod retries;
 mod sending;
+mod soap;
 mod targets;
 mod unavailable;
 mod unknown;

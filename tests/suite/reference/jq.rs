@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use trunkline::diagnostic::codes;
+use trunkline::contract::{Files, Registry};
+use trunkline::diagnostic::yaml::Spanned;
+use trunkline::diagnostic::{SourceFile, codes};
 use trunkline::format::json::{compact, read_text};
 use trunkline::message::{Limits, Text, Value};
-use trunkline::transform::VARIABLES;
 use trunkline::transform::lang::{Program, Tables};
+use trunkline::transform::{Embedded, VARIABLES};
 
 use super::markdown::{code_spans, rows};
 use super::read;
@@ -22,6 +24,9 @@ const CASE: &str = r#"
   state: { chat: { north: { asked: 2 } } }
   participants: { stock: { reply: { json: {}, headers: { left: 5 } } } }
 "#;
+
+/// The contract that the examples name.
+const ERP: &str = r#"<schema xmlns="http://www.w3.org/2001/XMLSchema"><element name="Count" type="int"/></schema>"#;
 
 /// Returns the rows of the tables with this first column.
 fn entries(title: &str) -> Vec<Vec<String>> {
@@ -37,8 +42,14 @@ fn code(cell: &str) -> &str {
 /// Returns the outputs of a program as JSON, or its error.
 fn run(source: &str) -> Result<Vec<String>, String> {
     let tables = Tables::from([("country".to_owned(), [(Text::from("AT"), Value::from("Austria"))].into())]);
-    let program = Program::compile(source, &[], &tables).map_err(|errors| format!("{errors:?}"))?;
-    let outputs = program.run(&Value::Null, &[], &Limits::default()).map_err(|error| error.message)?;
+    let contracts = Registry::new(Files::from([("erp.xsd".into(), SourceFile::new("erp.xsd", ERP))]));
+    let (file, written) =
+        (SourceFile::new("example", source), Spanned { value: source.to_owned(), span: 0..source.len() });
+    let program =
+        Embedded::compile_with(&file, &written, &tables, Some(&contracts)).map_err(|errors| format!("{errors:?}"))?;
+    let outputs = program
+        .run(&Value::Null, &VARIABLES.map(|_| Value::Null), &Limits::default())
+        .map_err(|failure| failure.reason)?;
     Ok(outputs.iter().map(compact).collect())
 }
 

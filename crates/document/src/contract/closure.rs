@@ -2,62 +2,30 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value as Json;
-
 use crate::diagnostic::SourceFile;
 
-use super::json::{Base, Sources};
-use super::place::join;
-use super::reference::target;
+use super::catalog::Kind;
 use super::registry::Registry;
-use super::xsd::directives;
-
-/// The keywords of JSON Schema that refer to other schemas.
-const REFERENCES: [&str; 3] = ["$ref", "$dynamicRef", "$recursiveRef"];
+use super::xsd::Closure;
 
 impl Registry {
     /// Returns the files that make up a contract, sorted by path. The list is empty if the reference does not resolve.
     pub fn files_of(&self, reference: &str) -> Vec<SourceFile> {
-        let files = self.files();
-        let mut next: Vec<String> = target(files, reference).map(|target| target.path).into_iter().collect();
-        let mut reached = BTreeSet::new();
-        while let Some(path) = next.pop() {
-            let Some(file) = files.get(path.as_str()) else { continue };
-            if reached.insert(path.clone()) {
-                next.extend(if path.ends_with(".json") {
-                    named_in_json(self.sources(), &path)
-                } else {
-                    directives(&file.text).iter().filter_map(|one| join(&path, &one.location)).collect()
-                });
-            }
-        }
-        reached.iter().filter_map(|path| files.get(path.as_str()).cloned()).collect()
-    }
-}
-
-/// Returns the files that a JSON Schema refers to, from any level of nesting.
-fn named_in_json(sources: &Sources, path: &str) -> Vec<String> {
-    let Some(Ok(source)) = sources.get(path) else { return Vec::new() };
-    let id = source.json.get("$id").and_then(Json::as_str).filter(|id| id.contains("://"));
-    let base = Base { path: path.to_owned(), id: id.map(str::to_owned) };
-    let mut found = Vec::new();
-    let mut values = vec![&source.json];
-    while let Some(value) = values.pop() {
-        match value {
-            Json::Array(items) => values.extend(items),
-            Json::Object(members) => {
-                for (key, value) in members {
-                    values.push(value);
-                    if let Some(named) = value.as_str().filter(|_| REFERENCES.contains(&key.as_str())) {
-                        let uri = named.split('#').next().unwrap_or_default();
-                        found.extend(sources.path_of(&base, uri).map(str::to_owned));
+        let Some(path) = self.path_of(reference) else { return Vec::new() };
+        let paths = match Kind::of(path) {
+            Kind::Xml => Closure::of(self.catalog(), path).paths(),
+            Kind::Json => {
+                let (mut reached, mut next) = (BTreeSet::new(), vec![path]);
+                while let Some(path) = next.pop() {
+                    if reached.insert(path) {
+                        next.extend(self.sources().named_in(path));
                     }
                 }
+                reached
             }
-            _ => {}
-        }
+        };
+        paths.into_iter().filter_map(|path| self.catalog().files().get(path).cloned()).collect()
     }
-    found
 }
 
 #[cfg(test)]

@@ -43,6 +43,14 @@ impl Contract {
         &self.reference
     }
 
+    /// Returns the path of the file with the schema, below the folder of schemas.
+    pub fn path(&self) -> &str {
+        match &self.kind {
+            Kind::Json(schema) => &schema.location().path,
+            Kind::Xml(contract) => contract.schema().0.path(),
+        }
+    }
+
     /// Returns JSON for a JSON Schema and XML for an XSD.
     pub fn format(&self) -> Format {
         match self.kind {

@@ -36,7 +36,7 @@ pub fn page(contract: &Contract, users: &[String], limits: &Limits) -> Option<St
         None => None,
     };
     let schema = derived.as_deref().unwrap_or(contract).json_schema()?;
-    let (sources, ..) = schema.place();
+    let sources = schema.sources();
     let root = start(schema)?;
     let mut page = format!("# {}\n\n", contract.reference());
     let format = match contract.format() {

@@ -2,8 +2,10 @@
 
 #[expect(clippy::module_inception, reason = "the module is named after its main type")]
 mod contract;
+mod catalog;
 mod closure;
 mod columns;
+pub mod file;
 pub mod infer;
 mod json;
 pub mod convert;
@@ -16,6 +18,7 @@ mod reference;
 mod registry;
 mod resolve;
 pub mod sample;
+mod root;
 mod substitution;
 mod fast_path;
 #[cfg(test)]
@@ -38,3 +41,6 @@ pub use crate::format::Format;
 
 /// The schema files of a project by their path below `schemas/`, such as `erp/order.xsd`.
 pub type Files = BTreeMap<Arc<str>, SourceFile>;
+
+/// The files that stand for URLs and namespaces in schemas. A URL that ends in `/` maps all URLs below it to a folder.
+pub type Locations = BTreeMap<String, String>;

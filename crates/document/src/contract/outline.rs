@@ -31,10 +31,7 @@ impl Outline {
 
     /// Creates an outline of a schema in one of the files.
     pub(super) fn in_files(sources: &Arc<Sources>, at: &At<'_>) -> Self {
-        let document = match sources.get(&at.base.path) {
-            Some(Ok(source)) => source.value.clone(),
-            _ => at.schema.clone(),
-        };
+        let document = sources.source(&at.base.path).map_or(at.schema, |source| &source.value).clone();
         let files = Some((Arc::clone(sources), at.base.clone()));
         Self { at: at.schema.clone(), document, files, name: Arc::default() }
     }
@@ -93,8 +90,7 @@ impl Outline {
 
     /// Returns whether the keywords beside a `$ref` have no effect, as in drafts before 2019-09.
     pub fn ignores_beside_references(&self) -> bool {
-        let draft = self.document.get("$schema").and_then(Value::as_str).unwrap_or_default();
-        ["draft-03", "draft-04", "draft-06", "draft-07"].iter().any(|old| draft.contains(old))
+        self.files.as_ref().is_some_and(|(_, base)| base.draft.ignores_beside_references())
     }
 
     fn is_whole(&self) -> bool {

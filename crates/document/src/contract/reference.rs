@@ -2,56 +2,46 @@
 
 use crate::diagnostic::{codes, did_you_mean};
 
-use super::Files;
+use super::catalog::{Catalog, is_plain, stem};
 use super::resolve::ResolveError;
 
 /// The file that a reference names, and the part after its `#`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Target<'a> {
     /// The path of the file in the map.
-    pub(crate) path: String,
+    pub(crate) path: &'a str,
     /// The root element or JSON Pointer. Empty if the reference has none.
     pub(crate) root: &'a str,
 }
 
-/// Returns the name of a contract file: its path without the extension. Returns `None` for other files.
-pub(crate) fn name(path: &str) -> Option<&str> {
-    path.strip_suffix(".json").or_else(|| path.strip_suffix(".xsd"))
-}
-
 /// Finds the file of a reference.
-pub(crate) fn target<'a>(files: &Files, reference: &'a str) -> Result<Target<'a>, ResolveError> {
-    let (path, root) = reference.split_once('#').unwrap_or((reference, ""));
-    let [json, xsd] = ["json", "xsd"].map(|ending| format!("{path}.{ending}"));
-    match (files.contains_key(json.as_str()), files.contains_key(xsd.as_str())) {
-        (true, false) => Ok(Target { path: json, root }),
-        (false, true) => Ok(Target { path: xsd, root }),
-        (true, true) => Err(ResolveError::new(
-            codes::CONTRACT_AMBIGUOUS,
-            format!("the contract name `{path}` matches both `{json}` and `{xsd}`"),
-        )
-        .hint("rename one of the two files")),
-        (false, false) => Err(unknown(files, path)),
+pub(crate) fn target<'a>(catalog: &'a Catalog, reference: &'a str) -> Result<Target<'a>, ResolveError> {
+    let (name, root) = reference.split_once('#').unwrap_or((reference, ""));
+    match catalog.named(name).as_slice() {
+        [] => Err(unknown(catalog, name)),
+        [path] => Ok(Target { path, root }),
+        [first, second, ..] => {
+            let message = format!("the contract name `{name}` matches both `{first}` and `{second}`");
+            let hint =
+                if is_plain(first) { "rename one of the two files" } else { "write the name with its extension" };
+            Err(ResolveError::new(codes::CONTRACT_AMBIGUOUS, message).hint(hint))
+        }
     }
 }
 
-fn unknown(files: &Files, path: &str) -> ResolveError {
+fn unknown(catalog: &Catalog, path: &str) -> ResolveError {
     let error = ResolveError::new(codes::CONTRACT_UNKNOWN, format!("no contract `{path}`"));
-    if let Some(bare) = name(path).filter(|_| files.contains_key(path)) {
-        return error.hint(format!("write `{bare}`, without the extension"));
+    if catalog.files().contains_key(path) {
+        return error.hint(format!("write `{}`, without the extension", stem(path)));
     }
-    if let Some(bare) = path.strip_prefix("schemas/").filter(|bare| exists(files, bare)) {
+    if let Some(bare) = path.strip_prefix("schemas/").filter(|bare| !catalog.named(bare).is_empty()) {
         return error.hint(format!("write `{bare}`: names are relative to `schemas/`"));
     }
-    let names = || files.keys().filter_map(|path| name(path));
+    let names = || catalog.contracts().map(|path| catalog.name(path));
     let file = path.rsplit('/').next();
     let elsewhere = || names().find(|name| name.rsplit('/').next() == file);
     match did_you_mean(path, names()).or_else(elsewhere) {
         Some(meant) => error.hint(format!("did you mean `{meant}`?")),
         None => error.hint(format!("create `schemas/{path}.json` or `schemas/{path}.xsd`")),
     }
-}
-
-fn exists(files: &Files, name: &str) -> bool {
-    ["json", "xsd"].iter().any(|ending| files.contains_key(format!("{name}.{ending}").as_str()))
 }

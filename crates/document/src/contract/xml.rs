@@ -10,7 +10,7 @@ use crate::message::{Limits, Value, Violation, Violations};
 
 use super::convert::{Instructions, to_json, to_xml};
 use super::fast_path::is_surely_valid;
-use super::plan::{Error, Plan, Prefixes};
+use super::plan::{Error, Plan};
 use super::xsd::Schema;
 
 /// A schema and its root element. If the root element is not known, a document can start with any global element.
@@ -92,7 +92,7 @@ impl XmlContract {
         if let Some(plan) = plans.get(root) {
             return Ok(Arc::clone(plan));
         }
-        let prefixes = Prefixes::of_documents(self.schema.texts());
+        let prefixes = self.schema.prefixes().clone();
         let compiled = self.schema.with_set(|set| Plan::compile(set, root, prefixes));
         let unloaded = |_| Error::Unresolved { kind: "schema", name: self.schema.path().to_owned() };
         let plan = Arc::new(compiled.map_err(unloaded)??);

@@ -21,10 +21,10 @@ codes! {
     // 2xx: contracts
     CONTRACT_UNKNOWN = "TL201", "No contract has this name.";
     CONTRACT_ROOT = "TL202", "The contract does not define this root element or JSON Pointer.";
-    CONTRACT_SYNTAX = "TL203", "A schema file is not well-formed JSON or XML.";
+    CONTRACT_SYNTAX = "TL203", "A schema file is not well-formed JSON, YAML or XML.";
     CONTRACT_INVALID = "TL204", "A schema violates the specification of JSON Schema or XSD.";
     CONTRACT_REFERENCE = "TL205", "A reference (`$ref`, `schemaLocation`) does not resolve inside `schemas/`.";
-    CONTRACT_KEYWORD = "TL206", "A schema contains an unknown keyword, which is probably misspelled.";
+    CONTRACT_KEYWORD = "TL206", "A keyword or a format in a schema has no effect, for example because it is misspelled.";
     CONTRACT_AMBIGUOUS = "TL207", "A contract name matches more than one file.";
     CONTRACT_UNSUPPORTED = "TL208", "A schema uses a construct that cannot be converted exactly.";
     // 3xx: mappings

@@ -54,7 +54,10 @@ pub fn parse<T: DeserializeOwned>(file: &SourceFile) -> Result<T, Vec<Diagnostic
         strict_booleans: true,
     };
     let text = if file.text.trim().is_empty() { "{}" } else { &file.text };
-    serde_saphyr::from_str_with_options(text, options).map_err(|error| vec![diagnose(file, &error)])
+    serde_saphyr::from_str_with_options(text, options).map_err(|error| {
+        let found = diagnose(file, &error);
+        vec![invisible(file, found.span.start).unwrap_or(found)]
+    })
 }
 
 /// Converts an offset in the value of a scalar into an offset in the file.
@@ -93,6 +96,43 @@ fn place_of(file: &SourceFile, location: &Location) -> Range<usize> {
     let line = file.text.get(before..).unwrap_or_default();
     let at = before + line.chars().take(number(location.column())).map(char::len_utf8).sum::<usize>();
     at..at
+}
+
+/// Characters that look like a space or like nothing, and come with text that was copied from a page.
+const INVISIBLE: [(char, &str); 6] = [
+    ('\u{a0}', "no-break space"),
+    ('\u{2002}', "en space"),
+    ('\u{2003}', "em space"),
+    ('\u{200b}', "zero-width space"),
+    ('\u{202f}', "narrow no-break space"),
+    ('\u{3000}', "ideographic space"),
+];
+
+/// Reports an invisible character where YAML needs a space: in the indentation, or around the `:` or `-` of a line. It
+/// is the likely cause of an error at `offset`, if it comes no later than the line after it.
+fn invisible(file: &SourceFile, offset: usize) -> Option<Diagnostic> {
+    let (last, _) = file.line_column(offset);
+    let mut start = 0;
+    for line in file.text.split_inclusive('\n').take(last as usize + 1) {
+        let found =
+            line.char_indices().find_map(|(at, one)| Some((at, INVISIBLE.iter().find(|(known, _)| *known == one)?)));
+        if let Some((at, (character, name))) = found {
+            let (before, after) = (line.get(..at)?, line.get(at + character.len_utf8()..)?);
+            let is_syntax = before.trim_start().is_empty()
+                || before.trim_end().ends_with([':', '-', ',', '{', '['])
+                || after.starts_with([':', '}', ']']);
+            if is_syntax && !before.contains(['"', '\'', '#']) {
+                let message = format!("a {name} (U+{:04X}) is not white space in YAML", u32::from(*character));
+                let span = start + at..start + at + character.len_utf8();
+                return Some(
+                    Diagnostic::error(codes::YAML_SYNTAX, file, span, message)
+                        .hint("replace it with an ordinary space"),
+                );
+            }
+        }
+        start += line.len();
+    }
+    None
 }
 
 fn diagnose(file: &SourceFile, error: &Error) -> Diagnostic {

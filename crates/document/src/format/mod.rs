@@ -1,14 +1,18 @@
 //! Strict readers and writers for JSON, XML and CSV.
 
+pub(crate) mod backtracker;
 mod charset;
 mod inflate;
+pub(crate) mod percent;
 mod position;
 pub(crate) mod scan;
 pub mod csv;
 pub mod generic;
 pub mod json;
+pub mod multipart;
 pub mod soap;
 pub mod xml;
+pub(crate) mod yaml;
 
 use std::borrow::Cow;
 

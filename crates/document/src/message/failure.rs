@@ -112,6 +112,25 @@ pub struct Failure {
     pub left: Option<Text>,
     /// The time after which the participant wants the request to be repeated.
     pub retry_after: Option<Duration>,
+    /// The fault that the participant has reported.
+    pub fault: Option<Box<Fault>>,
+}
+
+/// The parts of a participant's error that a route can act on. The sender of the message never sees them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Fault {
+    /// The code, such as `Client.UnknownOrder`.
+    pub code: String,
+    /// The details as XML.
+    pub detail: Option<String>,
+}
+
+impl Fault {
+    /// Creates a fault.
+    pub fn new(code: String, detail: Option<String>) -> Self {
+        Self { code, detail }
+    }
 }
 
 impl Failure {
@@ -129,6 +148,7 @@ impl Failure {
             unavailable: false,
             left: None,
             retry_after: None,
+            fault: None,
         }
     }
 

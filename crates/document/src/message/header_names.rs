@@ -46,6 +46,10 @@ pub const FAILURE_REASON: &str = "trunkline-failure-reason";
 pub const FAILURE_VIOLATIONS: &str = "trunkline-failure-violations";
 /// The beginning of a participant's reply that the route could not process. Only dead letters have it.
 pub const FAILURE_REPLY: &str = "trunkline-failure-reply";
+/// The code of a SOAP fault, without its prefix. Subcodes follow after dots.
+pub const FAILURE_CODE: &str = "trunkline-failure-code";
+/// The detail of a SOAP fault as XML: its only element, or else the whole element `detail`. It is cut after 8 KiB.
+pub const FAILURE_DETAIL: &str = "trunkline-failure-detail";
 /// The time of the failure, in RFC 3339 format.
 pub const FAILED_AT: &str = "trunkline-failed-at";
 /// The number of times that the route has processed the message.

@@ -28,7 +28,7 @@ impl Transform {
         let mut wrong = Vec::new();
         let from = resolve(registry, file, &model.from, &mut wrong);
         let to = resolve(registry, file, &model.to, &mut wrong);
-        let map = Embedded::compile(file, &model.map, &tables(file, &model.tables));
+        let map = Embedded::compile_with(file, &model.map, &tables(file, &model.tables), Some(registry));
         match (from, to, map.map_err(|mistakes| wrong.extend(mistakes))) {
             (Some(from), Some(to), Ok(map)) => Ok(Self { name: name.to_owned(), from, to, map: Arc::new(map) }),
             _ => Err(wrong),
@@ -48,6 +48,11 @@ impl Transform {
     /// Returns the contract of the output documents.
     pub fn to(&self) -> &Arc<Contract> {
         &self.to
+    }
+
+    /// Returns all contracts that the transform needs.
+    pub fn contracts(&self) -> impl Iterator<Item = &Arc<Contract>> {
+        [&self.from, &self.to].into_iter().chain(self.map.contracts())
     }
 
     /// Returns the transform file.

@@ -1,7 +1,9 @@
 //! A program embedded in a user's file. Its errors and failures refer to their position in that file.
 
 use std::ops::Range;
+use std::sync::Arc;
 
+use crate::contract::{Contract, Registry};
 use crate::diagnostic::yaml::{Spanned, scalar_offset};
 use crate::diagnostic::{Diagnostic, SourceFile};
 use crate::message::{Failure, Kind, Limits, Value};
@@ -23,7 +25,20 @@ impl Embedded {
     /// # Errors
     /// All mistakes in the program.
     pub fn compile(file: &SourceFile, written: &Spanned<String>, tables: &Tables) -> Result<Self, Vec<Diagnostic>> {
-        let program = Program::compile(&written.value, &VARIABLES, tables).map_err(|errors| {
+        Self::compile_with(file, written, tables, None)
+    }
+
+    /// Compiles a program that can name contracts in `fromxml` and `toxml`.
+    ///
+    /// # Errors
+    /// All mistakes in the program.
+    pub fn compile_with(
+        file: &SourceFile,
+        written: &Spanned<String>,
+        tables: &Tables,
+        contracts: Option<&Registry>,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let program = Program::compile_with(&written.value, &VARIABLES, tables, contracts).map_err(|errors| {
             let diagnostic = |error: CompileError| {
                 let span = in_file(file, written, &error.span);
                 Diagnostic { hint: error.hint, ..Diagnostic::error(error.code, file, span, error.message) }
@@ -40,6 +55,11 @@ impl Embedded {
     /// Converts a byte range of the program to a byte range of the file.
     pub(super) fn place(&self, span: &Range<usize>) -> Range<usize> {
         in_file(&self.file, &self.written, span)
+    }
+
+    /// Returns the contracts that the program names.
+    pub fn contracts(&self) -> &[Arc<Contract>] {
+        self.program.contracts()
     }
 
     /// Returns the source of the program.

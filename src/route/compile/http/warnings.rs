@@ -3,9 +3,10 @@
 use std::ops::Range;
 
 use crate::diagnostic::{Diagnostic, codes};
-use crate::endpoint::settings::{HttpTarget, SoapVersion};
+use crate::endpoint::settings::{BodyForm, HttpTarget, SoapVersion};
 use crate::route::compile::Compiler;
 use crate::route::engine::expression::Expression;
+use crate::route::engine::http::Styles;
 use crate::transform::VARIABLES;
 
 impl Compiler<'_> {
@@ -30,6 +31,16 @@ impl Compiler<'_> {
             };
             let message = format!("the header `{name}` has no effect, because `{winner}` replaces it");
             self.no_effect(&value.span, message, "remove the header");
+        }
+    }
+
+    /// Reports styles for parameters that the request does not have.
+    pub(super) fn unused_styles(&mut self, http: &HttpTarget) {
+        let is_used =
+            |name: &String| http.body == BodyForm::Form || name == Styles::OTHERS || http.query.contains_key(name);
+        for (name, style) in http.styles.iter().filter(|(name, _)| !is_used(name)) {
+            let message = format!("the style of `{name}` has no effect, because `query` has no such parameter");
+            self.no_effect(&style.span, message, "add the parameter or `body: form`, or remove the style");
         }
     }
 

@@ -1,6 +1,6 @@
 //! The parts of a message's envelope from which an operation computes its URL and its headers.
 
-use super::{Operation, Segment};
+use super::{Body, Operation, Segment};
 
 impl Operation {
     /// Whether the URL or a header depends on this member of a variable, such as `$headers.shop`.
@@ -19,6 +19,11 @@ impl Operation {
             Segment::Fixed(_) => None,
         });
         let others = self.query.iter().chain(&self.headers).map(|(_, value)| value);
-        in_path.chain(others).flat_map(move |value| value.program().members(variable)).flatten()
+        let in_envelope = if let Body::Soap { headers, .. } = &self.body { &headers[..] } else { &[] };
+        in_path
+            .chain(others)
+            .chain(in_envelope.iter().map(|header| &header.value))
+            .flat_map(move |value| value.program().members(variable))
+            .flatten()
     }
 }

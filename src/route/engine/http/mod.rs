@@ -13,6 +13,7 @@ pub mod links;
 mod pages;
 mod request;
 mod soap;
+mod style;
 
 use std::sync::Arc;
 
@@ -24,6 +25,8 @@ use super::expression::Expression;
 
 pub(super) use answer::{has_no_content, invalid, status};
 pub(super) use pages::{Listed, Pages};
+pub(crate) use soap::SoapHeader;
+pub(crate) use style::Styles;
 
 pub use crate::route::identity::caller::{PATH_PREFIX, QUERY_PREFIX};
 
@@ -39,6 +42,7 @@ pub struct Operation {
     pub(crate) query: Vec<(Text, Expression)>,
     pub(crate) headers: Vec<(Text, Expression)>,
     pub(crate) body: Body,
+    pub(crate) styles: Styles,
     /// Decides whether an answer is a success.
     pub(crate) success: Option<Arc<Expression>>,
     /// Finds the next page of a list.
@@ -68,6 +72,8 @@ pub(crate) enum Body {
         version: Version,
         /// The action.
         action: Option<Text>,
+        /// The header elements.
+        headers: Vec<SoapHeader>,
     },
     /// A GraphQL query with its variables.
     GraphQl {

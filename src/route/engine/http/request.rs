@@ -13,7 +13,8 @@ use crate::route::engine::expression::Expression;
 use crate::route::engine::run::Run;
 
 use super::encode::{encode, header, segment, text};
-use super::soap::envelope;
+use super::form::Form;
+use super::soap::{envelope, header_elements};
 use super::{Body, Operation, Segment, form};
 
 impl Operation {
@@ -27,21 +28,15 @@ impl Operation {
                 Segment::Value(name, value) => path.push_str(&segment(name, &value.one(run)?)?),
             }
         }
-        let mut separator = if path.contains('?') { '&' } else { '?' };
-        for (name, value) in &self.query {
-            if let Some(value) = text(&value.optional(run)?) {
-                path.push(separator);
-                path.push_str(&encode(name));
-                path.push('=');
-                path.push_str(&encode(&value));
-                separator = '&';
-            }
+        let query = self.query(run)?;
+        if !query.is_empty() {
+            path.extend([if path.contains('?') { "&" } else { "?" }, &query]);
         }
         let mut headers = Vec::with_capacity(self.headers.len() + 2);
         for (name, value) in &self.headers {
             headers.extend(header(name, &value.optional(run)?)?.map(|value| (name.clone(), value)));
         }
-        if let Body::Soap { version: soap::Version::V11, action } = &self.body {
+        if let Body::Soap { version: soap::Version::V11, action, .. } = &self.body {
             let action = action.as_deref().unwrap_or_default();
             headers.push((Text::borrowed("SOAPAction"), Text::from(format!("\"{action}\""))));
         }
@@ -54,7 +49,24 @@ impl Operation {
             headers,
             id_header: self.id_header.clone(),
             is_repeatable: self.is_repeatable,
+            is_soap: matches!(self.body, Body::Soap { .. }),
         })))
+    }
+
+    fn query(&self, run: &mut Run<'_>) -> Result<String, Failure> {
+        let mut query = Form::new(run.limits());
+        let in_path = self.name.as_str().split_once('?').map_or("", |(_, fixed)| fixed);
+        let is_fixed = |name: &str| in_path.split('&').any(|field| field.split('=').next() == Some(name));
+        let is_parameter = |name: &str| is_fixed(name) || self.query.iter().any(|(known, _)| known == name);
+        for (name, expression) in &self.query {
+            let value = expression.optional(run)?;
+            match (self.styles.of(name, &value), text(&value)) {
+                (Some(style), _) => query.add_styled(name, &value, style, &is_parameter)?,
+                (None, Some(text)) => query.add(&encode(name), &text)?,
+                (None, None) => {}
+            }
+        }
+        Ok(query.text)
     }
 
     /// Fails if an expression over the answer reads the claims of the caller, because it would see `null`.
@@ -70,13 +82,15 @@ impl Operation {
     pub(crate) fn sends_document(&self) -> bool {
         match self.body {
             Body::Message(BodyForm::Document) => self.method.has_body(),
-            Body::Message(BodyForm::Form | BodyForm::NestedForm) | Body::Soap { .. } => true,
+            Body::Message(BodyForm::Form | BodyForm::NestedForm | BodyForm::Text) | Body::Soap { .. } => true,
             Body::Message(BodyForm::None) | Body::GraphQl { .. } => false,
         }
     }
 
     /// Writes the body of the request. `request` is the message or what a mapping has made of it.
     pub(crate) fn request(&self, run: &mut Run<'_>, mut request: Message) -> Result<Message, Failure> {
+        let soap_headers =
+            if let Body::Soap { headers, .. } = &self.body { header_elements(headers, run)? } else { String::new() };
         let is_mapped = request.body.as_ptr() != run.message().body.as_ptr();
         let name_author = |failure| if is_mapped { failure } else { run.name_author(failure) };
         let content_type = match &self.body {
@@ -93,19 +107,23 @@ impl Operation {
                 return Ok(request);
             }
             Body::Message(notation @ (BodyForm::Form | BodyForm::NestedForm)) => {
-                let write = if *notation == BodyForm::Form { form::flat } else { form::nested };
                 let document = body::read(&request, None, run.limits(), Stage::Process).map_err(name_author)?;
-                request.body = write(&document, run.limits())?.into();
+                request.body = match notation {
+                    BodyForm::Form => form::flat(&document, &self.styles, run.limits())?.into(),
+                    _ => form::nested(&document, run.limits())?.into(),
+                };
                 Text::borrowed(body::form::MEDIA_TYPE)
             }
-            Body::Soap { version, action } => {
-                request.body = envelope(&request, *version, run.limits()).map_err(name_author)?.into();
-                match (version, action) {
-                    (soap::Version::V11, _) => Text::borrowed("text/xml; charset=utf-8"),
-                    (soap::Version::V12, None) => Text::borrowed("application/soap+xml; charset=utf-8"),
-                    (soap::Version::V12, Some(action)) => {
-                        Text::from(format!("application/soap+xml; charset=utf-8; action=\"{action}\""))
-                    }
+            Body::Message(BodyForm::Text) => {
+                let document = body::read(&request, None, run.limits(), Stage::Process).map_err(name_author)?;
+                request.body = body::text(&document)?;
+                Text::borrowed(body::PLAIN_TEXT)
+            }
+            Body::Soap { version, action, .. } => {
+                request.body = envelope(&soap_headers, &request, *version, run.limits()).map_err(name_author)?.into();
+                match action.as_ref().filter(|_| *version == soap::Version::V12) {
+                    Some(action) => Text::from(format!("{}; action=\"{action}\"", version.content_type())),
+                    None => Text::borrowed(version.content_type()),
                 }
             }
             Body::GraphQl { query, variables } => {

@@ -1,24 +1,48 @@
 //! SOAP: the envelope of a request, and the document or the fault in an answer.
 
-use crate::format::soap::{self, Content, Fault, Version};
-use crate::format::xml;
-use crate::message::{Class, Failure, Limits, Message, Stage, Violation};
+use std::sync::Arc;
+
+use crate::contract::Contract;
+use crate::format::soap::{self, Body, Envelope, Version};
+use crate::format::{generic, xml};
+use crate::message::{Class, Failure, Fault, Limits, Message, Stage, Text, Value, Violation};
 use crate::route::body;
+use crate::route::engine::expression::Expression;
+use crate::route::engine::run::Run;
 use crate::route::notation::shorten;
 use crate::route::recovery::quotes::SOAP_FAULT;
 
 use super::Operation;
 use super::answer::{LONGEST, invalid, reported, status, with_body};
 
-/// Puts the body of a message into an envelope. The body must be one well-formed element, so that it cannot end the
-/// SOAP body. It is empty for an operation without input.
-pub(super) fn envelope(request: &Message, version: Version, limits: &Limits) -> Result<String, Failure> {
-    let text = body::xml_text(request, limits)?;
-    let document = text.trim_ascii();
-    if !document.is_empty() {
-        xml::read_text(document, limits).map_err(malformed)?;
+/// A header element of a request.
+#[derive(Debug)]
+pub(crate) struct SoapHeader {
+    /// The contract and its root element. Without one, the value is an element in generic form.
+    pub(crate) contract: Option<(Arc<Contract>, Text)>,
+    pub(crate) value: Expression,
+}
+
+/// Writes the header elements for a message.
+pub(super) fn header_elements(headers: &[SoapHeader], run: &mut Run<'_>) -> Result<String, Failure> {
+    let mut elements = String::new();
+    for header in headers {
+        match (header.value.optional(run)?, &header.contract) {
+            (Value::Null, _) => {}
+            (element, None) => elements += &generic::element_to_text(&element, run.limits()).map_err(malformed)?,
+            (content, Some((contract, root))) => {
+                let written = contract.write(&Value::from_iter([(root.clone(), content)]), run.limits());
+                let written = written.map_err(|violations| body::failure(violations, Stage::Process))?;
+                elements += xml::root_text(&String::from_utf8_lossy(&written)).unwrap_or_default();
+            }
+        }
     }
-    Ok(soap::wrap(document, version))
+    Ok(elements)
+}
+
+/// Puts the body of a message into an envelope. It is empty for an operation without input.
+pub(super) fn envelope(headers: &str, request: &Message, version: Version, limits: &Limits) -> Result<String, Failure> {
+    Ok(soap::wrap_with(headers, &body::soap::element(request, limits)?, version))
 }
 
 impl Operation {
@@ -26,26 +50,36 @@ impl Operation {
     pub(super) fn soap_reply(&self, answer: &Message, limits: &Limits) -> Result<Message, Failure> {
         let content = content(answer, limits);
         // A fault has the status 500. In SOAP 1.2, a fault of the sender has 400.
-        if !matches!((&content, status(answer)), (Ok(Content::Fault(_)), 400 | 500)) {
-            self.check_by_default(answer, limits)?;
+        if !matches!((&content, status(answer)), (Ok(Body::Fault(_)), 400 | 500)) {
+            let with_fault = |failure| Failure { fault: content.as_ref().ok().and_then(fault), ..failure };
+            self.check_by_default(answer, limits).map_err(with_fault)?;
         }
         match content.map_err(|failure| invalid(failure, answer))? {
-            Content::Document(document) => Ok(with_body(answer, document, "text/xml")),
-            Content::Fault(Fault { is_of_sender, reason }) => {
+            Body::Empty => Ok(with_body(answer, String::new(), "text/xml")),
+            Body::Document(document) => Ok(with_body(answer, document.text, "text/xml")),
+            ref content @ Body::Fault(ref report) => {
                 // A fault of the service itself often has the text of an exception.
-                let (class, words) = if is_of_sender { (Class::Permanent, &*reason) } else { (self.transient(), "") };
-                Err(reported(class, format!("{SOAP_FAULT}: {}", shorten(&reason, LONGEST)), words))
+                let (class, words) =
+                    if report.is_of_sender() { (Class::Permanent, &*report.reason) } else { (self.transient(), "") };
+                let reason = format!("{SOAP_FAULT}: {}", shorten(&report.reason, LONGEST));
+                Err(Failure { fault: fault(content), ..reported(class, reason, words) })
             }
         }
     }
 }
 
-fn content(answer: &Message, limits: &Limits) -> Result<Content, Failure> {
+fn fault(content: &Body) -> Option<Box<Fault>> {
+    let Body::Fault(report) = content else { return None };
+    Some(Box::new(Fault::new(report.code.clone(), report.detail.clone())))
+}
+
+fn content(answer: &Message, limits: &Limits) -> Result<Body, Failure> {
     // The answer to a one-way operation has no envelope (WS-I Basic Profile, R2714).
     if answer.body.trim_ascii().is_empty() {
-        return Ok(Content::Document(String::new()));
+        return Ok(Body::Empty);
     }
-    soap::unwrap(&body::xml_text(answer, limits)?, limits).map_err(malformed)
+    let text = body::soap::envelope_text(answer, limits, Stage::Process)?;
+    Envelope::read(&text, limits).map(|envelope| envelope.body).map_err(malformed)
 }
 
 fn malformed(violation: Violation) -> Failure {

@@ -66,3 +66,27 @@ async fn claims_in_success_fail_before_the_request() {
     let bus = start(&target.url, &call("success: '.body.owner == $caller.claims.sub'")).await;
     assert_eq!((bus.post("/r", &[], "1").await.status, target.seen("/1").len()), (500, 0));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn text_is_sent_without_quotes() {
+    let target = Participant::start(|_| json(200, "{}")).await;
+    let step = r#"call: { http: { target: t, path: /x, body: text, headers: { Content-Type: '"text/csv"' } } }"#;
+    let bus = start(&target.url, step).await;
+    assert_eq!(bus.post("/r", &[], r#""1,\"oak\"""#).await.status, 200);
+    let sent = &target.seen("/x")[0];
+    assert_eq!((sent.body.as_str(), &sent.headers["content-type"]), (r#"1,"oak""#, &"text/csv".try_into().unwrap()));
+    assert_eq!(bus.post("/r", &[], "{}").await.status, 500);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn query_and_form_follow_their_styles() {
+    let target = Participant::start(|_| json(200, "{}")).await;
+    let styles = "styles: { ids: { explode: false }, '*': { style: deepObject } }";
+    let bus = start(
+        &target.url,
+        &format!("call: {{ http: {{ target: t, path: /x, query: {{ ids: .ids }}, body: form, {styles} }} }}"),
+    )
+    .await;
+    assert_eq!(bus.post("/r", &[], r#"{"ids": [1, 2], "by": {"name": "a&b"}}"#).await.status, 200);
+    assert_eq!(target.seen("/x?ids=1,2")[0].body, "ids=1,2&by[name]=a%26b");
+}

@@ -3,7 +3,9 @@
 use crate::gateway::bus::{Answer, Gateway};
 use crate::gateway::participant::Participant;
 
-use super::setup::{reason, start};
+use crate::runtime::header;
+
+use super::setup::{reason, settings, start, start_with};
 
 const CALL: &str = "call: { http: { target: t, path: /x, soap: { version: '1.2' } } }";
 
@@ -38,13 +40,18 @@ async fn only_one_element_enters_the_envelope() {
     let target = Participant::start(|_| Some((202, Vec::new(), String::new()))).await;
     let bus = start(&target.url, CALL).await;
     let escape = "<a/></soap:Body><soap:Header><u>x</u></soap:Header><soap:Body>";
-    for body in
-        [escape, "<a/><b/>", "<a/><!--", "<!DOCTYPE a><a/>", r#"{"a":1}"#, r#"<?xml version="1.0" a="?><b/>"?><a/>"#]
-    {
+    for body in [
+        escape,
+        "<a/><b/>",
+        "<a/><!--",
+        "<!DOCTYPE a [<!ELEMENT a ANY>]><a/>",
+        r#"{"a":1}"#,
+        r#"<?xml version="1.0" a="?><b/>"?><a/>"#,
+    ] {
         let refused = post(&bus, body).await;
         assert_eq!((refused.status, target.seen("/x").len()), (400, 0), "{body}: {refused:?}");
     }
-    assert_eq!(post(&bus, "<?xml version='1.0' encoding='ISO-8859-1'?>\n<a>1</a>\n").await.status, 200);
+    assert_eq!(post(&bus, "<?xml version='1.0' encoding='ISO-8859-1'?>\n<!DOCTYPE a><a>1</a>\n").await.status, 200);
     assert!(target.seen("/x")[0].body.contains("<soap:Body><a>1</a></soap:Body>"));
 }
 
@@ -66,4 +73,81 @@ async fn caller_reads_only_faults_of_the_sender() {
         assert_eq!((failed.status, failed.json()["detail"].as_str()), (502, Some(detail)));
         assert!(reason(&bus).await.contains(logged), "{logged}");
     }
+}
+
+fn envelope(body: &str) -> String {
+    format!(r#"<s:Envelope xmlns:s="http://schemas.xmlsoap.org/soap/envelope/"><s:Body>{body}</s:Body></s:Envelope>"#)
+}
+
+const BLOCKED: &str = "<s:Fault><faultcode>s:Server.Blocked</faultcode><faultstring>Application error</faultstring>\
+                       <detail><code>E4711</code></detail></s:Fault>";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn detail_of_a_fault_reaches_the_dead_letter_but_no_caller() {
+    let target = Participant::start(|_| Some((500, Vec::new(), envelope(BLOCKED)))).await;
+    let bus = start(&target.url, CALL).await;
+    let failed = post(&bus, "<a/>").await;
+    assert!(failed.status == 502 && !failed.body.contains("E4711"), "{failed:?}");
+    let letter = bus.next("r.dlq").await;
+    assert_eq!(header(&letter, "trunkline-failure-code"), "Server.Blocked");
+    assert!(header(&letter, "trunkline-failure-detail").ends_with(">E4711</code>"), "{letter:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn catch_reads_the_fault() {
+    let target = Participant::start(|_| Some((500, Vec::new(), envelope(BLOCKED)))).await;
+    let text = r#"$headers["trunkline-failure-code"] + ($headers["trunkline-failure-detail"] | fromxml).children[0]"#;
+    let bus =
+        start(&target.url, &format!("try: {{ steps: [{CALL}], catch: [steps: [write_text: {{ text: '{text}' }}]] }}"))
+            .await;
+    assert_eq!(post(&bus, "<a/>").await.body, "Server.BlockedE4711");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn secrets_of_the_header_are_removed_from_a_fault() {
+    let target = Participant::start(|seen| {
+        let echo = format!("<![CDATA[{}]]>", seen.body);
+        Some((500, Vec::new(), envelope(&BLOCKED.replace("E4711", &echo).replace("Application error", &echo))))
+    })
+    .await;
+    let login = "soap: { username_token: { user: bus, password: open&sesame } }";
+    let bus = start_with(&settings(&target.url, login), CALL).await;
+    post(&bus, "<a/>").await;
+    let letter = format!("{:?}", bus.next("r.dlq").await);
+    assert!(target.seen("/x")[0].body.contains(">open&amp;sesame<"));
+    assert!(letter.contains("***") && !letter.contains("sesame"), "{letter}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn header_element_without_a_contract_keeps_text_as_text() {
+    let target = Participant::start(|_| Some((202, Vec::new(), String::new()))).await;
+    let elements = r#"elements: ['{ name: "Tenant", ns: "urn:erp", children: ["</a>"] }', 'null']"#;
+    let bus = start(&target.url, &CALL.replace("version: '1.2'", elements)).await;
+    post(&bus, "<a/>").await;
+    let sent = &target.seen("/x")[0].body;
+    assert!(sent.contains("Tenant xmlns") && sent.contains(">&lt;/a&gt;</"), "{sent}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn attachment_of_mtom_takes_its_place() {
+    let target = Participant::start(|seen| {
+        let include = r#"<File><x:Include xmlns:x="http://www.w3.org/2004/08/xop/include" href="cid:a%40b"/></File>"#;
+        let id = ["a@b", "other"][seen.earlier];
+        let parts = format!("--p\r\n\r\n{}\r\n--p\r\nContent-ID: <{id}>\r\n\r\noak\r\n--p--\r\n", envelope(include));
+        Some((200, vec![("content-type", r#"multipart/related; type="application/xop+xml"; boundary=p"#)], parts))
+    })
+    .await;
+    let bus = start(&target.url, CALL).await;
+    assert!(post(&bus, "<a/>").await.body.ends_with(">b2Fr</File>"));
+    assert_eq!(post(&bus, "<a/>").await.status, 502);
+    assert!(reason(&bus).await.contains("the attachment `a@b` is missing"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn encoded_answer_is_refused_by_name() {
+    let answer = envelope(r##"<Stock><Count href="#v1"/></Stock><multiRef id="v1">4</multiRef>"##);
+    let target = Participant::start(move |_| Some((200, Vec::new(), answer.clone()))).await;
+    let bus = start(&target.url, CALL).await;
+    assert_eq!(post(&bus, "<a/>").await.status, 502);
+    assert!(reason(&bus).await.contains("rpc/encoded"));
 }

@@ -7,14 +7,13 @@ use serde_json::{Map, Value as Json};
 
 use crate::message::{Number, Value};
 
+use super::keywords::Made;
 use super::node::Document;
 
 /// The keywords that [`keyword`] implements.
 pub(crate) const KEYWORDS: [&str; 5] = ["minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf"];
 
-type Made<'a> = Result<Box<dyn for<'i> Keyword<'i, Document>>, ValidationError<'a>>;
-
-/// Returns the function that builds a keyword from its schema.
+/// Returns the function that builds a keyword from its schema. A limit that `serde_json` cannot hold is a string.
 pub(crate) fn keyword(name: &'static str) -> impl for<'a> Fn(&'a Map<String, Json>, &'a Json, Location) -> Made<'a> {
     move |schema, limit, _| {
         // In draft 4, the exclusive keywords are flags of `minimum` and `maximum`.
@@ -24,7 +23,7 @@ pub(crate) fn keyword(name: &'static str) -> impl for<'a> Fn(&'a Map<String, Jso
             "maximum" if flag("exclusiveMaximum") => "exclusiveMaximum",
             name => name,
         };
-        let limit = limit.is_number().then(|| Number::parse(&limit.to_string())).flatten();
+        let limit = limit.as_str().map_or_else(|| Number::parse(&limit.to_string()), Number::parse);
         Ok(Box::new(Bound { rule, limit }))
     }
 }

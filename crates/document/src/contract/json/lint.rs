@@ -1,19 +1,24 @@
 //! Checks of schema files for errors that the engine accepts or cannot locate: misspelled keywords, broken references,
-//! and numbers that it cannot hold.
+//! patterns, and numbers that it cannot hold.
 
-use serde_json::Value as Json;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use crate::contract::xsd::from_location;
-use crate::diagnostic::{Diagnostic, codes, did_you_mean};
-use crate::format::json::pointer;
-use crate::message::{Number, Value};
+use crate::diagnostic::{Diagnostic, Severity, codes, did_you_mean};
+use crate::message::{Members, Value};
 
-use super::node::to_serde_number;
-use super::source::{Base, Source, Sources};
-use super::subschemas::{MANY, NAMED, ONE};
+use super::draft::Draft;
+use super::node::is_held_exactly;
+use super::source::{Source, below};
+use super::sources::{Location, Sources};
+use super::subschemas::{self, MANY, NAMED, ONE};
+use super::{format, meta};
+
+/// The keywords that refer to other schemas.
+pub(super) const REFERENCES: [&str; 3] = ["$ref", "$dynamicRef", "$recursiveRef"];
 
 /// Keywords without subschemas, of all drafts.
-const PLAIN: [&str; 42] = [
+const PLAIN: [&str; 43] = [
     "$anchor",
     "$comment",
     "$dynamicAnchor",
@@ -56,213 +61,158 @@ const PLAIN: [&str; 42] = [
     "title",
     "type",
     "uniqueItems",
-];
-
-/// The known drafts, without the `#` at the end of older ones.
-const DRAFTS: [&str; 5] = [
-    "http://json-schema.org/draft-04/schema",
-    "http://json-schema.org/draft-06/schema",
-    "http://json-schema.org/draft-07/schema",
-    "https://json-schema.org/draft/2019-09/schema",
-    "https://json-schema.org/draft/2020-12/schema",
+    "writeOnly",
 ];
 
 /// The results of checking a schema file.
 #[derive(Debug, Default)]
-pub(crate) struct Findings {
-    pub(crate) diagnostics: Vec<Diagnostic>,
-    /// The paths of the files that the schema refers to.
-    pub(crate) files: Vec<String>,
+pub(super) struct Findings {
+    diagnostics: Vec<Diagnostic>,
+    /// The schemas of other files that the file refers to.
+    uses: Vec<Location>,
 }
 
-/// Checks a schema file.
-pub(crate) fn lint(sources: &Sources, path: &str, source: &Source) -> Findings {
-    let mut lint = Lint { sources, source, findings: Findings::default(), base: base(path, &source.json) };
-    lint.schema(&source.value, &mut String::new());
+/// Reports the errors and warnings of the schema at a pointer, and of the schemas that it refers to. A JSON Schema file
+/// counts as a whole. Of an OpenAPI file, only the schemas that are used count.
+pub(crate) fn diagnose(sources: &Sources, path: &str, at: &str) -> Vec<Diagnostic> {
+    let mut found = Vec::new();
+    let mut seen = BTreeSet::new();
+    let mut next = vec![Location { path: path.into(), at: at.to_owned() }];
+    while let Some(Location { path, at }) = next.pop() {
+        match sources.get(&path) {
+            Some(Ok(Source { description: Some(description), .. })) => {
+                if seen.insert((Arc::clone(&path), at.clone())) {
+                    description.follow(&at, &mut found, &mut next);
+                }
+            }
+            _ if !seen.insert((Arc::clone(&path), String::new())) => {}
+            Some(Ok(source)) => {
+                let findings = source.findings.get_or_init(|| lint(sources, &path, source));
+                next.extend(findings.uses.iter().cloned());
+                found.extend(findings.diagnostics.iter().cloned());
+            }
+            Some(Err(diagnostic)) => found.push(diagnostic.clone()),
+            None => {}
+        }
+    }
+    found
+}
+
+/// Returns whether the diagnostics contain an error, so that the file cannot be used.
+pub(crate) fn is_fatal(diagnostics: &[Diagnostic]) -> bool {
+    diagnostics.iter().any(|one| one.severity == Severity::Error)
+}
+
+fn lint(sources: &Sources, path: &str, source: &Source) -> Findings {
+    let mut lint = Lint { sources, path, source, findings: Findings::default(), formats: BTreeSet::new() };
+    subschemas::all(&source.value, &mut String::new(), &mut |schema, at| lint.schema(schema, at));
+    lint.findings.diagnostics.extend(meta::violation(source));
     lint.findings
-}
-
-pub(super) fn base(path: &str, json: &Json) -> Base {
-    let id = json.get("$id").or_else(|| json.get("id")).and_then(Json::as_str).filter(|id| id.contains("://"));
-    Base { path: path.to_owned(), id: id.map(ToOwned::to_owned) }
 }
 
 struct Lint<'a> {
     sources: &'a Sources,
+    path: &'a str,
     source: &'a Source,
     findings: Findings,
-    base: Base,
+    /// The unknown formats. Each is reported once.
+    formats: BTreeSet<String>,
 }
 
 impl Lint<'_> {
-    /// Checks one schema. The recursion is no deeper than the file, whose depth was limited when it was read.
-    fn schema(&mut self, schema: &Value, at: &mut String) {
-        let Value::Object(members) = schema else { return };
-        for (key, value) in members.iter() {
-            let length = at.len();
-            pointer::push(at, key);
-            match key.as_str() {
-                "$ref" | "$dynamicRef" | "$recursiveRef" => {
-                    if let Some(reference) = value.as_str() {
-                        self.reference(reference, at);
-                    }
+    fn schema(&mut self, schema: &Members, place: &str) {
+        for (key, value) in schema.iter() {
+            let (key, at) = (key.as_str(), below(place, key));
+            self.keyword(key, &at);
+            match (key, value) {
+                (_, Value::String(reference)) if REFERENCES.contains(&key) => self.reference(reference, &at),
+                ("$schema", Value::String(draft)) => self.draft(draft, &at),
+                ("format", Value::String(name)) => self.format(name, &at),
+                ("pattern", Value::String(pattern)) => self.pattern(pattern, &at),
+                ("patternProperties", Value::Object(named)) => {
+                    named.keys().for_each(|pattern| self.pattern(pattern, &below(&at, pattern)));
                 }
-                "$schema" => {
-                    if let Some(draft) = value.as_str() {
-                        self.draft(draft, at);
-                    }
-                }
-                "const" | "enum" | "minimum" | "maximum" | "exclusiveMinimum" | "exclusiveMaximum" | "multipleOf" => {
-                    self.numbers(value, at);
-                }
-                key => self.nested(key, value, at),
+                ("const" | "enum", _) => self.numbers(value, &at),
+                _ => {}
             }
-            at.truncate(length);
         }
     }
 
-    fn nested(&mut self, key: &str, value: &Value, at: &mut String) {
-        match value {
-            Value::Array(items) if MANY.contains(&key) => {
-                for (index, item) in items.iter().enumerate() {
-                    let length = at.len();
-                    pointer::push(at, &index.to_string());
-                    self.schema(item, at);
-                    at.truncate(length);
-                }
-            }
-            Value::Object(members) if NAMED.contains(&key) => {
-                for (name, member) in members.iter() {
-                    let length = at.len();
-                    pointer::push(at, name);
-                    self.schema(member, at);
-                    at.truncate(length);
-                }
-            }
-            value if ONE.contains(&key) => self.schema(value, at),
-            _ if PLAIN.contains(&key) || MANY.contains(&key) || NAMED.contains(&key) || key.starts_with("x-") => {}
-            _ => self.unknown(key, at),
-        }
-    }
-
-    fn unknown(&mut self, key: &str, at: &str) {
+    /// Reports a keyword that has no effect.
+    fn keyword(&mut self, key: &str, at: &str) {
         let known = || ONE.iter().chain(&MANY).chain(&NAMED).chain(&PLAIN).copied();
+        let draft = self.source.resources.base_at(at).draft;
+        let (language, hint) = match draft.other_draft_of(key) {
+            // The `id` of a file names it in every draft.
+            Some(_) if at == "/id" => return,
+            Some(other) => (draft.name(), format!("{} has it: set `$schema` to `{}`", other.name(), other.uri())),
+            None if key.starts_with("x-") || known().any(|known| known == key) => return,
+            None if key == "nullable" => ("JSON Schema", "only OpenAPI has it: add `\"null\"` to `type`".to_owned()),
+            None => match did_you_mean(key, known()) {
+                Some(meant) => ("JSON Schema", format!("did you mean `{meant}`?")),
+                None => {
+                    ("JSON Schema", "if it is a note, write it as `$comment`, or begin its name with `x-`".to_owned())
+                }
+            },
+        };
+        let message = format!("{language} has no keyword `{key}`, so it has no effect");
         let span = self.source.key_span(at, key);
-        let message = format!("JSON Schema has no keyword `{key}`, so it has no effect");
-        let diagnostic = Diagnostic::warning(codes::CONTRACT_KEYWORD, &self.source.file, span, message);
-        self.findings.diagnostics.push(match did_you_mean(key, known()) {
-            Some(meant) => diagnostic.hint(format!("did you mean `{meant}`?")),
-            None => diagnostic.hint("if it is a note, write it as `$comment`, or begin its name with `x-`"),
+        let found = Diagnostic::warning(codes::CONTRACT_KEYWORD, &self.source.file, span, message);
+        self.findings.diagnostics.push(found.hint(hint));
+    }
+
+    fn format(&mut self, name: &str, at: &str) {
+        if format::names().any(|known| known == name) || !self.formats.insert(name.to_owned()) {
+            return;
+        }
+        let message = format!("the format `{name}` is not known, so it has no effect");
+        let found = Diagnostic::warning(codes::CONTRACT_KEYWORD, &self.source.file, self.source.span(at), message);
+        self.findings.diagnostics.push(match did_you_mean(name, format::names()) {
+            Some(meant) => found.hint(format!("did you mean `{meant}`?")),
+            None => found.hint("to check such values, add a `pattern`"),
         });
     }
 
-    /// Reports bounds and constants with more digits than the engine can hold.
-    fn numbers(&mut self, value: &Value, at: &mut String) {
+    fn pattern(&mut self, pattern: &str, at: &str) {
+        if let Err(reason) = self.sources.patterns.get(pattern) {
+            let message = format!("`{pattern}` is not a valid regular expression: {reason}");
+            self.error(codes::CONTRACT_INVALID, at, message, "patterns have the syntax of JavaScript".to_owned());
+        }
+    }
+
+    /// Reports constants with more digits than the engine can hold.
+    fn numbers(&mut self, value: &Value, at: &str) {
         match value {
-            Value::Number(number) => {
-                let held = Number::parse(&to_serde_number(number).to_string());
-                if held.as_ref() != Some(number) {
-                    let message = format!("the number `{number}` has more digits than the checker can hold exactly");
-                    let span = self.source.span(at);
-                    self.findings.diagnostics.push(
-                        Diagnostic::error(codes::CONTRACT_UNSUPPORTED, &self.source.file, span, message)
-                            .hint("write at most 17 significant digits, or an integer below 18446744073709551616"),
-                    );
-                }
+            Value::Number(number) if !is_held_exactly(number) => {
+                let message = format!("the number `{number}` has more digits than the checker can hold exactly");
+                let hint = "write at most 17 significant digits, or an integer below 18446744073709551616";
+                self.error(codes::CONTRACT_UNSUPPORTED, at, message, hint.to_owned());
             }
             Value::Array(items) => {
-                for (index, item) in items.iter().enumerate() {
-                    let length = at.len();
-                    pointer::push(at, &index.to_string());
-                    self.numbers(item, at);
-                    at.truncate(length);
-                }
+                items.iter().enumerate().for_each(|(index, item)| self.numbers(item, &below(at, &index.to_string())));
             }
             _ => {}
         }
     }
 
     fn draft(&mut self, draft: &str, at: &str) {
-        if DRAFTS.contains(&draft.trim_end_matches('#')) {
-            return;
+        if Draft::named(draft).is_none() {
+            let meant = did_you_mean(draft, Draft::ALL.map(Draft::uri)).unwrap_or(Draft::Of2020.uri());
+            let message = format!("`{draft}` is not a draft of JSON Schema");
+            self.error(codes::CONTRACT_INVALID, at, message, format!("write `{meant}`"));
         }
-        let message = format!("`{draft}` is not a draft of JSON Schema");
-        let diagnostic = Diagnostic::error(codes::CONTRACT_INVALID, &self.source.file, self.source.span(at), message);
-        let meant = did_you_mean(draft, DRAFTS).unwrap_or("https://json-schema.org/draft/2020-12/schema");
-        self.findings.diagnostics.push(diagnostic.hint(format!("write `{meant}`")));
     }
 
     fn reference(&mut self, reference: &str, at: &str) {
-        let (file, fragment) = reference.split_once('#').unwrap_or((reference, ""));
-        if ["http://json-schema.org/", "https://json-schema.org/"].iter().any(|known| file.starts_with(known)) {
-            return;
-        }
-        let error = |message: String| {
-            Diagnostic::error(codes::CONTRACT_REFERENCE, &self.source.file, self.source.span(at), message)
-        };
-        let Some(path) = self.sources.path_of(&self.base, file) else {
-            let diagnostic = error(format!("`{file}` is not a file in `schemas/`"));
-            let name = file.rsplit('/').next().unwrap_or(file);
-            let others = || self.sources.paths().filter(|path| *path != self.base.path);
-            let meant = || did_you_mean(name, others().filter_map(|path| path.rsplit('/').next()));
-            let known = others().find(|path| path.rsplit('/').next() == Some(name));
-            let diagnostic = match (known.or_else(meant), file.contains("://")) {
-                (Some(known), _) => diagnostic.hint(format!("did you mean `{known}`?")),
-                (None, true) => diagnostic.hint("schemas are not downloaded: save a copy in `schemas/`"),
-                (None, false) => diagnostic.hint("use a path relative to this file, with the extension `.json`"),
-            };
-            self.findings.diagnostics.push(diagnostic);
-            return;
-        };
-        // A file with syntax errors has its own diagnostic.
-        let Some(Ok(target)) = self.sources.get(path) else {
-            self.findings.files.push(path.to_owned());
-            return;
-        };
-        if fragment.starts_with('/') && pointer::resolve(&target.value, &decoded(fragment)).is_none() {
-            let diagnostic = error(format!("`{fragment}` does not exist in `{path}`"));
-            let meant = || {
-                let (parent, last) = fragment.rsplit_once('/')?;
-                let Some(Value::Object(members)) = pointer::resolve(&target.value, parent) else { return None };
-                let name = did_you_mean(last, members.keys().map(|key| key.as_str()))?;
-                Some(format!("{file}#{parent}/{name}"))
-            };
-            self.findings.diagnostics.push(match meant() {
-                Some(meant) => diagnostic.hint(format!("did you mean `{meant}`?")),
-                None => diagnostic,
-            });
-        }
-        let is_anchor = !fragment.is_empty() && !fragment.starts_with('/');
-        if is_anchor && !has_anchor(&target.value, fragment) {
-            let diagnostic = error(format!("`{path}` has no `$anchor` with the name `{fragment}`"));
-            let named = ["$defs", "definitions"]
-                .iter()
-                .find(|defs| target.value.get(defs).is_some_and(|definitions| definitions.get(fragment).is_some()));
-            self.findings.diagnostics.push(match named {
-                Some(defs) => diagnostic.hint(format!("write `{file}#/{defs}/{fragment}`")),
-                None => diagnostic,
-            });
-        }
-        if path != self.base.path {
-            self.findings.files.push(path.to_owned());
+        match self.sources.resolve(self.source.resources.base_at(at), reference) {
+            Ok(location) if *location.path == *self.path => {}
+            Ok(location) => self.findings.uses.push(location),
+            Err(unresolved) => self.findings.diagnostics.extend(unresolved.diagnostic(self.sources, self.source, at)),
         }
     }
-}
 
-/// Returns whether any schema in this value declares an anchor, in the syntax of any draft.
-fn has_anchor(value: &Value, name: &str) -> bool {
-    match value {
-        Value::Array(items) => items.iter().any(|item| has_anchor(item, name)),
-        Value::Object(members) => members.iter().any(|(key, value)| match (key.as_str(), value.as_str()) {
-            ("$anchor" | "$dynamicAnchor", Some(anchor)) => anchor == name,
-            ("$id" | "id", Some(id)) => id.strip_prefix('#') == Some(name),
-            _ => has_anchor(value, name),
-        }),
-        _ => false,
+    fn error(&mut self, code: &'static str, at: &str, message: String, hint: String) {
+        let found = Diagnostic::error(code, &self.source.file, self.source.span(at), message);
+        self.findings.diagnostics.push(found.hint(hint));
     }
-}
-
-/// Decodes the percent-encoding of a URI fragment.
-pub(super) fn decoded(fragment: &str) -> String {
-    from_location(&format!("{}{fragment}", super::source::SCHEME)).unwrap_or_else(|| fragment.to_owned())
 }

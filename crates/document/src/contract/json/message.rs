@@ -5,9 +5,11 @@ use jsonschema::error::{TypeKind, ValidationErrorKind as Kind};
 use serde_json::Value as Json;
 
 use crate::diagnostic::did_you_mean;
+use crate::format::backtracker::EXHAUSTED;
 
 /// Describes an error in one sentence. The violation carries the value, so the message does not repeat it.
-pub(crate) fn message(error: &ValidationError<'_>, known: &[String]) -> String {
+/// `root` is the pointer of the document in the value that the engine has validated.
+pub(crate) fn message(error: &ValidationError<'_>, known: &[String], root: &str) -> String {
     match error.kind() {
         Kind::Custom { message, .. } => message.clone(),
         Kind::Required { property } => format!("the member {} is missing", name(property)),
@@ -24,6 +26,7 @@ pub(crate) fn message(error: &ValidationError<'_>, known: &[String]) -> String {
         },
         Kind::Constant { expected_value } => format!("the value is not {}", name(expected_value)),
         Kind::Format { format } => format!("the string is not a valid `{format}`"),
+        Kind::BacktrackLimitExceeded { .. } => EXHAUSTED.to_owned(),
         Kind::Pattern { pattern } => format!("the string does not match `{pattern}`"),
         Kind::MinLength { limit } => format!("the string is shorter than {limit}"),
         Kind::MaxLength { limit } => format!("the string is longer than {limit}"),
@@ -37,9 +40,9 @@ pub(crate) fn message(error: &ValidationError<'_>, known: &[String]) -> String {
         Kind::FalseSchema => "nothing is allowed here".to_owned(),
         Kind::Not { .. } => "the value matches the schema in `not`".to_owned(),
         Kind::OneOfMultipleValid { .. } => "the value matches more than one alternative of `oneOf`".to_owned(),
-        Kind::AnyOf { context } => alternatives("anyOf", context),
-        Kind::OneOfNotValid { context } => alternatives("oneOf", context),
-        Kind::PropertyNames { error } => format!("a member's name is not allowed: {}", message(error, known)),
+        Kind::AnyOf { context } => alternatives("anyOf", context, root),
+        Kind::OneOfNotValid { context } => alternatives("oneOf", context, root),
+        Kind::PropertyNames { error } => format!("a member's name is not allowed: {}", message(error, known, root)),
         _ => error.masked_with("the value").to_string(),
     }
 }
@@ -59,7 +62,7 @@ fn unexpected_members(unexpected: &[String], known: &[String]) -> String {
 
 /// Describes a value that matches none of the alternatives. Includes the closest alternative: the one whose errors are
 /// deepest in the value.
-fn alternatives(keyword: &str, context: &[Vec<ValidationError<'static>>]) -> String {
+fn alternatives(keyword: &str, context: &[Vec<ValidationError<'static>>], root: &str) -> String {
     let depth = |errors: &[ValidationError<'_>]| {
         errors.iter().map(|error| error.instance_path().as_str().matches('/').count()).min().unwrap_or_default()
     };
@@ -70,8 +73,9 @@ fn alternatives(keyword: &str, context: &[Vec<ValidationError<'static>>]) -> Str
     match nearest.and_then(|(index, errors)| Some((index, errors.first()?))) {
         Some((index, first)) => {
             let path = first.instance_path().as_str();
+            let path = path.strip_prefix(root).unwrap_or(path);
             let place = if path.is_empty() { String::new() } else { format!("{path}: ") };
-            format!("{base}; the closest is number {}: {place}{}", index + 1, message(first, &[]))
+            format!("{base}; the closest is number {}: {place}{}", index + 1, message(first, &[], root))
         }
         None => base,
     }

@@ -70,6 +70,11 @@ pub(crate) fn to_serde_number(number: &Number) -> serde_json::Number {
     serde_json::Number::from_f64(nearest).unwrap_or_else(|| 0.into())
 }
 
+/// Returns whether `serde_json` can hold a number without rounding it.
+pub(crate) fn is_held_exactly(number: &Number) -> bool {
+    Number::parse(&to_serde_number(number).to_string()).as_ref() == Some(number)
+}
+
 impl<'a> Node<'a, Document> for &'a Value {
     type Object = &'a Members;
     type Array = &'a [Value];

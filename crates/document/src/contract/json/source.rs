@@ -1,37 +1,80 @@
-//! The JSON Schema files of a project, parsed strictly, and the positions of their values.
+//! A JSON or YAML file with schemas, parsed strictly, and the positions of its values.
 
-use std::collections::HashMap;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::OnceLock;
 
 use serde_json::Value as Json;
 
-use crate::contract::Files;
-use crate::contract::place::{join, offset};
-use crate::contract::xsd::{from_location, to_location};
+use crate::contract::place::offset;
 use crate::diagnostic::{Diagnostic, SourceFile, codes};
-use crate::format::json::{locate, read};
+use crate::format::json::{locate, pointer, read};
+use crate::format::yaml::{self, Places};
 use crate::message::{Limits, Value};
 
-use super::node::to_serde;
+use super::lint::Findings;
+use super::openapi::{self, Description};
+use super::resources::Resources;
 
-/// The prefix of the URIs that identify schema files in the engine. These URIs never refer to the disk or to a host.
-pub(crate) const SCHEME: &str = "contract:///";
+/// The limits of a file. The largest descriptions of APIs have a million values.
+const LIMITS: Limits = Limits { body_bytes: usize::MAX, depth: 128, nodes: 4_000_000, steps: 0, output_bytes: 0 };
 
 /// A parsed schema file.
 #[derive(Debug)]
 pub(crate) struct Source {
     pub(crate) file: SourceFile,
-    /// The schema with all digits of its numbers.
+    /// The schema with all digits of its numbers. For an OpenAPI file, it holds the translated schemas.
     pub(crate) value: Value,
-    /// The schema in the representation of the engine.
-    pub(crate) json: Json,
+    pub(crate) resources: Resources,
+    /// Set for an OpenAPI file, once its schemas are translated.
+    pub(crate) description: Option<Description>,
+    pub(super) findings: OnceLock<Findings>,
+    /// The positions in a YAML file. Only diagnostics need them.
+    places: OnceLock<Places>,
 }
 
 impl Source {
+    /// Parses a file by the format that its extension names.
+    pub(super) fn parse(path: &str, file: &SourceFile) -> Result<Self, Diagnostic> {
+        let mistake = |start: usize, message: String| {
+            let length = file.text.get(start..).and_then(|rest| rest.chars().next()).map_or(0, char::len_utf8);
+            Diagnostic::error(codes::CONTRACT_SYNTAX, file, start..start + length, message)
+        };
+        let value = if is_json(file) {
+            read(file.text.as_bytes(), &LIMITS).map_err(|violation| {
+                let (line, column) = (violation.line.unwrap_or(1), violation.column.unwrap_or(1));
+                mistake(offset(&file.text, line as usize, column as usize), violation.message)
+                    .hint("correct the JSON here; comments and trailing commas are not allowed")
+            })?
+        } else {
+            let read = yaml::read(&file.text, &LIMITS);
+            read.map_err(|(start, message)| mistake(start, message).hint("correct the YAML here"))?.0
+        };
+        let schemas = if openapi::is_openapi(&value) { openapi::schemas(&value) } else { vec![String::new()] };
+        let resources = Resources::new(path, &value, &schemas);
+        let (findings, places) = (OnceLock::new(), OnceLock::new());
+        Ok(Self { file: file.clone(), value, resources, description: None, findings, places })
+    }
+
+    /// Returns the pointers of the named schemas.
+    pub(crate) fn definitions(&self) -> Vec<String> {
+        let places = if self.description.is_some() { openapi::NAMED } else { ["/$defs", "/definitions"] };
+        let mut found = Vec::new();
+        for place in places {
+            if let Some(Value::Object(members)) = pointer::resolve(&self.value, place) {
+                found.extend(members.keys().map(|name| below(place, name)));
+            }
+        }
+        found
+    }
+
     /// Returns the byte range of the value at a pointer.
     pub(crate) fn span(&self, pointer: &str) -> Range<usize> {
         let text = &self.file.text;
+        if !is_json(&self.file) {
+            let span = self.places().at(pointer).value.clone();
+            let line = text.get(span.clone()).and_then(|value| value.find('\n'));
+            return line.map_or(span.clone(), |length| span.start..span.start + length);
+        }
         let Some((line, column)) = locate(text, pointer) else { return 0..0 };
         let start = offset(text, line as usize, column as usize);
         let rest = text.get(start..).unwrap_or_default();
@@ -40,11 +83,29 @@ impl Source {
 
     /// Returns the byte range of a member's key. The pointer refers to the value of the member.
     pub(crate) fn key_span(&self, pointer: &str, key: &str) -> Range<usize> {
+        if !is_json(&self.file) {
+            return self.places().at(pointer).key.clone();
+        }
         let value = self.span(pointer);
         let quoted = Json::from(key).to_string();
         let before = self.file.text.get(..value.start).unwrap_or_default();
         before.rfind(&quoted).map_or(value, |start| start..start + quoted.len())
     }
+
+    fn places(&self) -> &Places {
+        self.places.get_or_init(|| yaml::read(&self.file.text, &LIMITS).map(|(_, places)| places).unwrap_or_default())
+    }
+}
+
+/// Returns the pointer of a member or an item.
+pub(super) fn below(at: &str, token: &str) -> String {
+    let mut below = at.to_owned();
+    pointer::push(&mut below, token);
+    below
+}
+
+fn is_json(file: &SourceFile) -> bool {
+    file.path.ends_with(".json")
 }
 
 /// Returns the length of a string, number or literal. For an object or array, returns the length of the opening
@@ -63,107 +124,4 @@ fn token_length(text: &str) -> usize {
         Some((_, '{' | '[')) => 1,
         _ => text.find([',', '}', ']', ' ', '\t', '\r', '\n']).unwrap_or(text.len()),
     }
-}
-
-/// All parsed schema files, by path and by `$id`.
-#[derive(Debug)]
-pub(crate) struct Sources {
-    parsed: HashMap<Arc<str>, Result<Arc<Source>, Diagnostic>>,
-    ids: HashMap<String, Arc<str>>,
-}
-
-impl Sources {
-    /// Parses every `.json` file of the map.
-    pub(crate) fn new(files: &Files) -> Self {
-        let files = files.iter().filter(|(path, _)| path.ends_with(".json"));
-        let parsed: HashMap<_, _> = files.map(|(path, file)| (path.clone(), parse(file).map(Arc::new))).collect();
-        let ids = parsed.iter().filter_map(|(path, source)| {
-            let json = &source.as_ref().ok()?.json;
-            let id = json.get("$id").or_else(|| json.get("id"))?.as_str()?;
-            id.contains("://").then(|| (id.trim_end_matches('#').to_owned(), path.clone()))
-        });
-        Self { ids: ids.collect(), parsed }
-    }
-
-    /// Returns the parsed file at a path, or the syntax error in the file.
-    pub(crate) fn get(&self, path: &str) -> Option<&Result<Arc<Source>, Diagnostic>> {
-        self.parsed.get(path)
-    }
-
-    /// Returns the paths of all files.
-    pub(crate) fn paths(&self) -> impl Iterator<Item = &str> {
-        self.parsed.keys().map(AsRef::as_ref)
-    }
-
-    /// Returns the path of the file that a reference without fragment refers to. `base` belongs to the schema with the
-    /// reference.
-    pub(crate) fn path_of(&self, base: &Base, reference: &str) -> Option<&str> {
-        if reference.is_empty() {
-            return self.parsed.get_key_value(base.path.as_str()).map(|(path, _)| &**path);
-        }
-        if reference.contains("://") {
-            return self.of_uri(reference);
-        }
-        match &base.id {
-            Some(id) => self.of_uri(&resolve(id, reference)),
-            None => self.beside(base, reference),
-        }
-    }
-
-    /// Returns the path of the file for a URI that the engine requests. The URI is our own, the `$id` of a file, or
-    /// relative to the `$id` of another file. In the last case, the path must be in the same relation to the path of
-    /// that other file.
-    pub(crate) fn of_uri(&self, uri: &str) -> Option<&str> {
-        let uri = uri.split('#').next().unwrap_or_default();
-        if let Some(path) = self.ids.get(uri) {
-            return Some(path);
-        }
-        if let Some(path) = from_location(uri) {
-            return self.parsed.get_key_value(path.as_str()).map(|(path, _)| &**path);
-        }
-        self.ids.iter().find_map(|(id, path)| {
-            let (folder, _) = id.rsplit_once('/')?;
-            let rest = uri.strip_prefix(folder)?.strip_prefix('/')?;
-            let path = join(path, rest)?;
-            self.parsed.get_key_value(path.as_str()).map(|(path, _)| &**path)
-        })
-    }
-
-    /// Returns the URI that identifies a file in the engine.
-    pub(crate) fn uri_of(&self, path: &str) -> String {
-        let id = self.ids.iter().find(|(_, known)| &***known == path);
-        id.map_or_else(|| to_location(path), |(id, _)| id.clone())
-    }
-
-    fn beside(&self, base: &Base, reference: &str) -> Option<&str> {
-        let path = join(&base.path, reference)?;
-        self.parsed.get_key_value(path.as_str()).map(|(path, _)| &**path)
-    }
-}
-
-/// The base of relative references: the path of the file, and its absolute `$id` if it has one.
-#[derive(Clone, Debug)]
-pub(crate) struct Base {
-    pub(crate) path: String,
-    pub(crate) id: Option<String>,
-}
-
-/// Resolves a relative reference against an absolute URI (RFC 3986 section 5.2, paths only).
-fn resolve(id: &str, reference: &str) -> String {
-    let Some((scheme, rest)) = id.split_once("://") else { return reference.to_owned() };
-    let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
-    let path = join(path, reference).unwrap_or_default();
-    format!("{scheme}://{host}/{path}")
-}
-
-fn parse(file: &SourceFile) -> Result<Source, Diagnostic> {
-    let limits = Limits { body_bytes: usize::MAX, ..Limits::default() };
-    let value = read(file.text.as_bytes(), &limits).map_err(|violation| {
-        let (line, column) = (violation.line.unwrap_or(1), violation.column.unwrap_or(1));
-        let start = offset(&file.text, line as usize, column as usize);
-        let end = start + file.text.get(start..).and_then(|rest| rest.chars().next()).map_or(0, char::len_utf8);
-        Diagnostic::error(codes::CONTRACT_SYNTAX, file, start..end, violation.message)
-            .hint("correct the JSON here; comments and trailing commas are not allowed")
-    })?;
-    Ok(Source { file: file.clone(), json: to_serde(&value), value })
 }

@@ -168,6 +168,7 @@ impl Plan {
             facets: types::Facets {
                 enumeration: None,
                 patterns: Vec::new(),
+                notations: Vec::new(),
                 min_length: None,
                 max_length: None,
                 minimum: None,

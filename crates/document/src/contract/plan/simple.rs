@@ -9,6 +9,7 @@ use xsd_schema::{FacetSet, SchemaSet, SimpleTypeKey, TypeKey, WhitespaceMode, Xm
 use crate::message::Text;
 
 use super::compile::Compiler;
+use super::rules::translate;
 use super::types::{Facets, Kind, Simple, Whitespace};
 
 /// The maximum length of a derivation chain. Real chains are far shorter.
@@ -152,6 +153,12 @@ fn facets(kind: &Kind, code: XmlTypeCode, sets: &[&FacetSet]) -> Facets {
             exact.or_else(|| sets.iter().find_map(|set| set.min_length.as_ref().map(|facet| facet.value)));
         found.max_length =
             exact.or_else(|| sets.iter().find_map(|set| set.max_length.as_ref().map(|facet| facet.value)));
+    }
+    if matches!(kind, Kind::Integer | Kind::Decimal | Kind::Double) {
+        let steps = sets.iter().flat_map(|set| &set.patterns).filter(|any| !any.is_empty());
+        // Unless all patterns are understood, a number that is valid could be written in another way.
+        let understood = steps.map(|any| any.iter().map(|facet| translate(&facet.value)).collect::<Option<Vec<_>>>());
+        found.notations = understood.collect::<Option<_>>().unwrap_or_default();
     }
     match kind {
         Kind::String => {

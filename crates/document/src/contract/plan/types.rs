@@ -2,6 +2,8 @@
 
 use crate::message::Text;
 
+use super::rules::Pattern;
+
 /// Index of a name.
 pub(crate) type NameIx = u32;
 /// Index of a simple type.
@@ -67,6 +69,8 @@ pub(crate) struct Facets {
     pub(crate) max_length: Option<u64>,
     /// Patterns in the syntax of XML Schema. One pattern of each list must match. The derived JSON Schema omits them.
     pub(crate) patterns: Vec<Vec<String>>,
+    /// The patterns of a numeric type, which decide how a number is written. One pattern of each list must match.
+    pub(crate) notations: Vec<Vec<Pattern>>,
     pub(crate) minimum: Option<(Text, bool)>,
     pub(crate) maximum: Option<(Text, bool)>,
 }

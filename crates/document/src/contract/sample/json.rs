@@ -3,7 +3,7 @@
 use bigdecimal::BigDecimal;
 use bytes::Bytes;
 
-use crate::contract::json::{At, JsonSchema, Sources, start, target};
+use crate::contract::json::{At, JsonSchema, Pattern, Sources, start, target, without_look_around};
 use crate::format::json;
 use crate::message::{Members, Number, Text, Value};
 
@@ -18,7 +18,7 @@ const MOST_SCHEMAS: usize = 200;
 
 /// Returns candidate documents. Those with the most optional parts come first.
 pub(super) fn samples(schema: &JsonSchema, variant: u64) -> impl Iterator<Item = Bytes> {
-    let (sources, ..) = schema.place();
+    let sources = schema.sources();
     let depths = (0..=MOST_DEPTH).rev().flat_map(|depth| (0..WAYS).map(move |way| (depth, way)));
     depths.filter_map(move |(depth, way)| {
         let left = if depth == 0 { MOST_SIZE } else { FULL_SIZE };
@@ -115,11 +115,18 @@ impl<'s> Maker<'s> {
         let most = wanted.sizes("maxLength").min().unwrap_or(usize::MAX);
         let fits = |text: &String| (least..=most).contains(&text.chars().count());
         if let Some(given) = wanted.all("pattern").find_map(Value::as_str) {
-            let ways = (0..40).filter_map(|way| pattern::matching(given, way)).filter(fits);
-            return ways.cycle().nth(nth);
+            let plain = without_look_around(given)?;
+            let ways = (0..40).filter_map(|way| pattern::matching(&plain, way)).filter(fits);
+            // Only look-around can make an example wrong.
+            let check = ["(?=", "(?!", "(?<"]
+                .iter()
+                .any(|mark| given.contains(mark))
+                .then(|| Pattern::new(given).ok())
+                .flatten();
+            return ways.filter(|text| check.as_ref().is_none_or(|pattern| pattern.finds(text))).cycle().nth(nth);
         }
-        if let Some(format) = wanted.all("format").find_map(Value::as_str) {
-            return of_format(format, nth);
+        if let Some(text) = wanted.all("format").filter_map(Value::as_str).find_map(|format| of_format(format, nth)) {
+            return Some(text);
         }
         if nth == 0 {
             return text_of_length(name, least, most);
@@ -298,7 +305,7 @@ impl<'s> Wanted<'s> {
             }
             if let Some(Value::Object(patterns)) = at.schema.get("patternProperties") {
                 for (pattern, schema) in patterns.iter() {
-                    if regex::Regex::new(pattern).is_ok_and(|regex| regex.is_match(name)) {
+                    if Pattern::matches(pattern, name) {
                         found.push(at.part(schema));
                         is_known = true;
                     }
@@ -354,7 +361,9 @@ fn of_format(format: &str, nth: usize) -> Option<String> {
         "uri" | "uri-reference" | "iri" | "iri-reference" | "uri-template" => format!("https://example.org/{day}"),
         "uuid" => format!("00000000-0000-4000-8000-{:012}", nth + 1),
         "json-pointer" => format!("/{day}"),
-        "relative-json-pointer" => format!("{day}"),
+        "relative-json-pointer" | "decimal" => format!("{day}"),
+        integer if integer.trim_start_matches('u').starts_with("int") => format!("{day}"),
+        "byte" => format!("AA{day:02}"),
         "regex" => format!("^a{{{day}}}$"),
         _ => return None,
     })

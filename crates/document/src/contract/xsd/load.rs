@@ -1,213 +1,172 @@
-//! Loads an XSD with all files that it includes, imports and redefines. Only files in memory are used.
+//! Compiles an XSD or a WSDL with all files that it needs.
 
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
+use xsd_schema::parser::location::SourceLocation;
 use xsd_schema::{
     EmbeddedLoader, LocationRequest, ResolverConfig, SchemaError, SchemaLoader, SchemaResolver, SchemaResult,
     SchemaSet, SchemaSetBuilder, XsdVersion,
 };
 
-use crate::contract::Files;
-use crate::contract::place::{element_span, join, offset};
+use crate::contract::catalog::Catalog;
+use crate::contract::place::{SCHEME, element_span, offset, to_location};
+use crate::contract::plan::Prefixes;
 use crate::contract::substitution::leave_blocked_groups;
-use crate::diagnostic::{Diagnostic, SourceFile, codes, did_you_mean};
+use crate::diagnostic::{Diagnostic, SourceFile, codes};
+use crate::format::xml::ExpandedName;
+use crate::message::Text;
 
-use super::directives::directives;
+use super::closure::Closure;
+use super::document::{Document, documents};
 use super::explain::explained;
+use super::wsdl::{Operation, Service};
 
-/// The URI scheme of the files in memory: `contract:///<path>`. With this scheme, a location can never refer to a file
-/// on disk or to a network host.
-const SCHEME: &str = "contract:///";
-
-/// The replacement for a location outside the files in memory.
-const OUTSIDE: &str = "contract:///?outside";
-
-/// Loads and compiles a file and all files that it refers to, as XSD 1.0.
-pub(crate) fn load(files: &Arc<Files>, path: &str) -> Result<SchemaSet, Vec<Diagnostic>> {
-    let Some(file) = files.get(path) else {
-        return Err(Vec::new());
-    };
-    let failed = |error: &SchemaError| vec![of_error(files, file, error)];
-    let mut set = builder(files)
-        .add_source(&file.text, &to_location(path))
-        .and_then(SchemaSetBuilder::compile)
-        .map_err(|error| {
-            let unresolved = unresolved(files, path);
-            if unresolved.is_empty() { failed(&error) } else { unresolved }
-        })?
-        .into_schema_set();
-    if set.directive_failures().iter().any(|failure| !failure.namespace_supplied()) {
-        let found = unresolved(files, path);
-        if !found.is_empty() {
-            return Err(found);
-        }
-        let messages = set.directive_failures().iter().map(ToString::to_string);
-        return Err(messages.map(|text| explained(codes::CONTRACT_REFERENCE, file, 0..0, &text)).collect());
-    }
-    let dangling = dangling(files, file, &set);
-    if !dangling.is_empty() {
-        return Err(dangling);
-    }
-    leave_blocked_groups(&mut set);
-    set.source_maps.compact();
-    Ok(set)
+/// A compiled file.
+pub(super) struct Loaded {
+    pub(super) set: SchemaSet,
+    /// The paths of all files. The file itself comes first, and the others are sorted.
+    pub(super) paths: Vec<String>,
+    pub(super) prefixes: Prefixes,
+    /// Whether values can have the type `xs:QName` or `xs:NOTATION`. The engine then needs the namespace bindings of
+    /// the document.
+    pub(super) has_names_in_values: bool,
+    pub(super) operations: BTreeMap<Text, Operation>,
+    /// The elements of the messages, if the file is a WSDL.
+    pub(super) messages: Option<BTreeSet<ExpandedName>>,
 }
 
-/// Reports references to components that no file defines. XML Schema allows the engine to defer such errors until a
-/// document needs the component, but in a contract they are mistakes.
-fn dangling(files: &Files, file: &SourceFile, set: &SchemaSet) -> Vec<Diagnostic> {
-    let of_elements = set.arenas.elements.values().filter_map(|element| element.deferred_type_error.as_ref());
-    let of_lists = set.arenas.simple_types.values().filter_map(|list| list.deferred_item_type_error.as_ref());
-    let deferred = of_elements.chain(of_lists).map(|one| (one.message.clone(), one.source.as_ref()));
-    let heads = set.arenas.elements.values().filter_map(|element| {
-        let head = element.substitution_group.get(element.resolved_substitution_groups.len())?;
-        let name = set.name_table.resolve(head.local_name);
-        Some((format!("the head `{name}` of a substitution group is not declared"), element.source.as_ref()))
-    });
-    let mut found = Vec::new();
-    for (message, source) in deferred.chain(heads) {
-        let location = set.locate(source);
-        let file = location.as_ref().and_then(|at| files.get(from_location(&at.base_uri)?.as_str())).unwrap_or(file);
-        let span = location.map_or(0..0, |at| element_span(&file.text, offset(&file.text, at.line, at.column)));
-        let diagnostic = explained(codes::CONTRACT_INVALID, file, span, &message);
-        if !found.contains(&diagnostic) {
-            found.push(diagnostic);
-        }
+/// Loads and compiles a file and all files that it needs, as XSD 1.0.
+pub(super) fn load(catalog: &Catalog, path: &str) -> Result<Loaded, Vec<Diagnostic>> {
+    let closure = Closure::of(catalog, path);
+    let Some(first) = closure.files.first() else { return Err(Vec::new()) };
+    let service = Service::of(&closure.files);
+    let errors: Vec<Diagnostic> = service.refusal.clone().map_or_else(|| closure.errors(), |refusal| vec![refusal]);
+    if !errors.is_empty() {
+        return Err(errors);
     }
-    found
+    let documents = documents(&closure, &service, &location);
+    let set = Compilation { documents: &documents, file: first.source }.run()?;
+    let mut sorted: Vec<_> = documents.iter().filter_map(|one| Some((one.file?.path, one.text.as_str()))).collect();
+    sorted.sort_by_key(|(known, _)| (*known != path, *known));
+    let mut paths: Vec<String> = closure.paths().into_iter().map(str::to_owned).collect();
+    paths.sort_by_key(|known| known != path);
+    Ok(Loaded {
+        set,
+        paths,
+        prefixes: Prefixes::of_documents([&*first.source.text].into_iter().chain(sorted.iter().map(|(_, text)| *text))),
+        has_names_in_values: sorted.iter().any(|(_, text)| text.contains("QName") || text.contains("NOTATION")),
+        operations: service.operations,
+        messages: first.survey.is_wsdl().then_some(service.elements),
+    })
 }
 
-/// Reports every `schemaLocation` without a matching file, in this file and in all files that it refers to.
-fn unresolved(files: &Files, path: &str) -> Vec<Diagnostic> {
-    let mut found = Vec::new();
-    let mut seen: Vec<Arc<str>> = Vec::new();
-    let mut next: Vec<Arc<str>> = files.get_key_value(path).map(|(path, _)| path.clone()).into_iter().collect();
-    while let Some(path) = next.pop() {
-        let Some(file) = files.get(&path) else { continue };
-        if seen.contains(&path) {
-            continue;
+/// Returns the engine's location of a document.
+fn location(index: usize, path: &str) -> String {
+    format!("{}?{index}", to_location(path))
+}
+
+struct Compilation<'a> {
+    documents: &'a [Document<'a>],
+    /// The file for errors without a position.
+    file: &'a SourceFile,
+}
+
+impl Compilation<'_> {
+    fn run(&self) -> Result<SchemaSet, Vec<Diagnostic>> {
+        let located = || {
+            self.documents
+                .iter()
+                .enumerate()
+                .map(|(index, one)| (location(index, one.file.map_or("built-in", |file| file.path)), one))
+        };
+        let indirect = located().filter(|(_, one)| one.file.is_some_and(|file| !file.survey.is_wsdl()));
+        let loader = Box::new(Loader(indirect.map(|(location, one)| (location, one.text.clone())).collect()));
+        let mut resolver = SchemaResolver::with_config_and_loader(ResolverConfig::default(), loader);
+        resolver.catalog_mut().add_xml_catalog();
+        // The locations are absolute, so the engine must not resolve them.
+        resolver.set_location_rewriter(|request: &LocationRequest<'_>, _: &SchemaResolver| {
+            request.location.starts_with(SCHEME).then(|| request.location.to_owned())
+        });
+        let builder = SchemaSetBuilder::with_resolver(resolver, XsdVersion::V1_0);
+        let mut direct = located().filter(|(_, one)| one.is_direct);
+        let builder = direct.try_fold(builder, |builder, (location, one)| builder.add_source(&one.text, &location));
+        let compiled = builder.and_then(SchemaSetBuilder::compile).map_err(|error| vec![self.of_error(&error)])?;
+        let mut set = compiled.into_schema_set();
+        let failures = set.directive_failures().iter().filter(|failure| !failure.namespace_supplied());
+        let failed = failures.map(|one| self.diagnostic(codes::CONTRACT_REFERENCE, one.location(), &one.to_string()));
+        let mut errors: Vec<Diagnostic> = failed.chain(self.dangling(&set)).collect();
+        errors.dedup();
+        if !errors.is_empty() {
+            return Err(errors);
         }
-        for directive in directives(&file.text) {
-            let target = join(&path, &directive.location).and_then(|target| files.get_key_value(target.as_str()));
-            match target {
-                Some((target, _)) => next.push(target.clone()),
-                None if directive.is_well_known() => {}
-                None => found.push(missing(files, file, &path, &directive)),
+        leave_blocked_groups(&mut set);
+        set.source_maps.compact();
+        Ok(set)
+    }
+
+    /// Reports references to components that no file defines. XML Schema allows the engine to defer such errors until a
+    /// document needs the component, but in a contract they are mistakes.
+    fn dangling(&self, set: &SchemaSet) -> Vec<Diagnostic> {
+        let of_elements = set.arenas.elements.values().filter_map(|element| element.deferred_type_error.as_ref());
+        let of_lists = set.arenas.simple_types.values().filter_map(|list| list.deferred_item_type_error.as_ref());
+        let deferred = of_elements.chain(of_lists).map(|one| (one.message.clone(), one.source.as_ref()));
+        let heads = set.arenas.elements.values().filter_map(|element| {
+            let head = element.substitution_group.get(element.resolved_substitution_groups.len())?;
+            let name = set.name_table.resolve(head.local_name);
+            Some((format!("the head `{name}` of a substitution group is not declared"), element.source.as_ref()))
+        });
+        let report = |(message, source): (String, _)| {
+            self.diagnostic(codes::CONTRACT_INVALID, set.locate(source).as_ref(), &message)
+        };
+        deferred.chain(heads).map(report).collect()
+    }
+
+    /// Creates a diagnostic from an error of the engine.
+    fn of_error(&self, error: &SchemaError) -> Diagnostic {
+        let (code, message) = match error {
+            SchemaError::XmlError { message, .. } => (codes::CONTRACT_SYNTAX, without_offset(message)),
+            SchemaError::StructuralError { message, constraint, .. } => {
+                (codes::CONTRACT_INVALID, format!("{message} [{constraint}]"))
             }
-        }
-        seen.push(path);
+            SchemaError::NamespaceError { message, .. } | SchemaError::LimitExceeded { message, .. } => {
+                (codes::CONTRACT_INVALID, message.clone())
+            }
+            SchemaError::FeatureError { message, .. } => (codes::CONTRACT_UNSUPPORTED, message.clone()),
+            SchemaError::ResolutionError { message } => (codes::CONTRACT_REFERENCE, message.clone()),
+            other => (codes::CONTRACT_INVALID, other.to_string()),
+        };
+        self.diagnostic(code, error.location(), &message)
     }
-    found
-}
 
-fn missing(files: &Files, file: &SourceFile, path: &str, directive: &super::directives::Directive) -> Diagnostic {
-    let location = &directive.location;
-    let message = format!("`{location}` is not a file in `schemas/`");
-    let diagnostic = Diagnostic::error(codes::CONTRACT_REFERENCE, file, directive.span.clone(), message);
-    let name = location.rsplit('/').next().unwrap_or(location);
-    let others = || files.keys().filter(|known| known.as_ref() != path);
-    let same_name = others().find(|known| known.rsplit('/').next() == Some(name));
-    let wanted = join(path, location);
-    let similar = wanted
-        .as_deref()
-        .and_then(|wanted| did_you_mean(wanted, others().map(AsRef::as_ref).filter(|key| key.ends_with(".xsd"))));
-    match (same_name.map(AsRef::as_ref).or(similar), location.contains("://")) {
-        (Some(known), _) => diagnostic.hint(format!("write `schemaLocation=\"{}\"`", relative(path, known))),
-        (None, true) => diagnostic.hint("schemas are not downloaded: save a copy in `schemas/` and refer to it"),
-        (None, false) => diagnostic.hint("add the file, or correct the path, which is relative to this file"),
+    /// Creates a diagnostic at the place in a file that a location of the engine stands for.
+    fn diagnostic(&self, code: &'static str, at: Option<&SourceLocation>, message: &str) -> Diagnostic {
+        let place = at.and_then(|at| {
+            let document = self.documents.get(at.base_uri.rsplit_once('?')?.1.parse::<usize>().ok()?)?;
+            let file = document.file?.source;
+            Some((file, element_span(&file.text, document.origin(offset(&document.text, at.line, at.column)))))
+        });
+        let (file, span) = place.unwrap_or((self.file, 0..0));
+        let paths = self.documents.iter().enumerate().rev().filter_map(|(index, one)| Some((index, one.file?.path)));
+        explained(
+            code,
+            file,
+            span,
+            &paths.fold(message.to_owned(), |words, (index, path)| words.replace(&location(index, path), path)),
+        )
     }
 }
 
-/// Returns the relative path from one file to another.
-fn relative(from: &str, to: &str) -> String {
-    let from: Vec<&str> = from.split('/').collect();
-    let target: Vec<&str> = to.split('/').collect();
-    let folders = from.len().saturating_sub(1);
-    let common = from.iter().zip(&target).take(folders).take_while(|(a, b)| a == b).count();
-    let up = std::iter::repeat_n("..", folders.saturating_sub(common));
-    up.chain(target.into_iter().skip(common)).collect::<Vec<_>>().join("/")
-}
-
-/// Creates a diagnostic from an error of the engine.
-fn of_error(files: &Files, file: &SourceFile, error: &SchemaError) -> Diagnostic {
-    let location = error.location();
-    let file = location.and_then(|at| files.get(from_location(&at.base_uri)?.as_str())).unwrap_or(file);
-    let span = location.map_or(0..0, |at| element_span(&file.text, offset(&file.text, at.line, at.column)));
-    let (code, message) = match error {
-        SchemaError::XmlError { message, .. } => (codes::CONTRACT_SYNTAX, message.clone()),
-        SchemaError::StructuralError { message, constraint, .. } => {
-            (codes::CONTRACT_INVALID, format!("{message} [{constraint}]"))
-        }
-        SchemaError::NamespaceError { message, .. } | SchemaError::LimitExceeded { message, .. } => {
-            (codes::CONTRACT_INVALID, message.clone())
-        }
-        SchemaError::FeatureError { message, .. } => (codes::CONTRACT_UNSUPPORTED, message.clone()),
-        SchemaError::ResolutionError { message } => (codes::CONTRACT_REFERENCE, message.clone()),
-        other => (codes::CONTRACT_INVALID, other.to_string()),
-    };
-    explained(code, file, span, &message.replace(SCHEME, ""))
-}
-
-fn builder(files: &Arc<Files>) -> SchemaSetBuilder {
-    let loader = Box::new(FilesLoader { files: Arc::clone(files) });
-    let mut resolver = SchemaResolver::with_config_and_loader(ResolverConfig::default(), loader);
-    resolver.catalog_mut().add_xml_catalog();
-    resolver.set_location_rewriter(rewrite);
-    SchemaSetBuilder::with_resolver(resolver, XsdVersion::V1_0)
-}
-
-/// Resolves the location of a directive to a file in memory.
-fn rewrite(request: &LocationRequest<'_>, _: &SchemaResolver) -> Option<String> {
-    request.kind?;
-    if request.location.contains("://") {
-        return None;
-    }
-    let from = from_location(request.base_uri)?;
-    Some(join(&from, request.location).map_or_else(|| OUTSIDE.to_owned(), |path| to_location(&path)))
-}
-
-/// Converts a path to a location for the engine. Special characters are escaped.
-pub(crate) fn to_location(path: &str) -> String {
-    let mut location = String::from(SCHEME);
-    for byte in path.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~/".contains(&byte) {
-            location.push(char::from(byte));
-        } else {
-            location.push_str(&format!("%{byte:02X}"));
-        }
-    }
-    location
-}
-
-/// Converts a location back to a path. See [`to_location`].
-pub(crate) fn from_location(location: &str) -> Option<String> {
-    let mut bytes = Vec::with_capacity(location.len());
-    let mut rest = location.strip_prefix(SCHEME)?;
-    while let Some((before, after)) = rest.split_once('%') {
-        bytes.extend_from_slice(before.as_bytes());
-        let (hex, after) = after.split_at_checked(2)?;
-        bytes.push(u8::from_str_radix(hex, 16).ok()?);
-        rest = after;
-    }
-    bytes.extend_from_slice(rest.as_bytes());
-    String::from_utf8(bytes).ok()
-}
-
-/// Provides the engine with the files in memory, and with its own copies of `xml.xsd` and `xlink.xsd`.
+/// Provides the engine with the documents by their locations, and with its own copies of `xml.xsd` and `xlink.xsd`.
 #[derive(Debug)]
-struct FilesLoader {
-    files: Arc<Files>,
-}
+struct Loader(HashMap<String, String>);
 
-impl SchemaLoader for FilesLoader {
+impl SchemaLoader for Loader {
     fn load(&self, location: &str) -> SchemaResult<String> {
         if EmbeddedLoader.can_load(location) {
             return EmbeddedLoader.load(location);
         }
-        from_location(location)
-            .and_then(|path| self.files.get(path.as_str()))
-            .map(|file| file.text.to_string())
-            .ok_or_else(|| SchemaError::resolution(format!("`{location}` is not a file in `schemas/`")))
+        let missing = || SchemaError::resolution(format!("`{location}` is not a file in `schemas/`"));
+        self.0.get(location).cloned().ok_or_else(missing)
     }
 
     fn can_load(&self, _: &str) -> bool {
@@ -215,22 +174,8 @@ impl SchemaLoader for FilesLoader {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn locations_survive_any_path() {
-        for path in ["a.xsd", "erp/order status.xsd", "ä/100%.xsd", "a#b?c.xsd"] {
-            assert_eq!(from_location(&to_location(path)).as_deref(), Some(path));
-        }
-    }
-
-    #[test]
-    fn relative_paths() {
-        assert_eq!(relative("a/b.xsd", "a/c.xsd"), "c.xsd");
-        assert_eq!(relative("a/b.xsd", "x/c.xsd"), "../x/c.xsd");
-        assert_eq!(relative("b.xsd", "x/c.xsd"), "x/c.xsd");
-        assert_eq!(relative("a/b/c.xsd", "a.xsd"), "../../a.xsd");
-    }
+/// Removes the byte offset from a message. It counts in the engine's copy of the schema, not in the file.
+fn without_offset(message: &str) -> String {
+    let (before, after) = message.split_once(" at byte ").unwrap_or((message, ""));
+    format!("{before}{}", after.trim_start_matches(|digit: char| digit.is_ascii_digit()))
 }

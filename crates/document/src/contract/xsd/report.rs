@@ -7,12 +7,12 @@ use xsd_schema::ids::NameId as EngineName;
 use xsd_schema::parser::location::SourceRef;
 use xsd_schema::validation::{ExpectedAttribute, ExpectedElement, PathStep, SchemaInfo, ValidationError};
 
+use crate::contract::place::from_location;
 use crate::diagnostic::did_you_mean;
 use crate::format::xml::{Attribute, Element, ExpandedName, Node, Tree, path};
 use crate::message::{MAX_VIOLATIONS, Violation};
 
 use super::engine::Engine;
-use super::load::from_location;
 use super::names::{MARK, MAX_UNKNOWN, Names, PREFIX, UNKNOWN_TYPE};
 use super::validate::{Found, Root, XSI};
 use super::walk::{children, root, text};
@@ -208,6 +208,7 @@ impl<'a> Report<'a> {
         let names: Vec<String> = allowed.map(|name| attribute_name(&name)).collect();
         let meant = did_you_mean(subject, names.iter().map(String::as_str).filter(|name| *name != subject));
         let hint = match meant {
+            _ if subject == "encodingStyle" => "; the message is rpc/encoded, which is not supported".to_owned(),
             Some(meant) => format!("; did you mean `{meant}`?"),
             None if names.is_empty() => "; no attributes are allowed".to_owned(),
             None => format!("; allowed: {}", list(&names)),

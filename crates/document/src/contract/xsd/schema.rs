@@ -1,18 +1,23 @@
-//! A compiled XSD. All contracts for its root elements share it.
+//! A compiled XSD or WSDL. All contracts for its root elements share it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use xsd_schema::SchemaSet;
 
-use crate::contract::Files;
+use crate::contract::catalog::Catalog;
+use crate::contract::plan::Prefixes;
 use crate::diagnostic::Diagnostic;
 use crate::format::xml::{ExpandedName, Tree, locate};
-use crate::message::{Violation, Violations};
+use crate::message::{Text, Violation, Violations};
 
+use super::closure::Closure;
+use super::document::{Document, Published, documents};
 use super::engine::with_engine;
-use super::load::{from_location, load};
+use super::load::{Loaded, load};
 use super::validate::{Found, Root, validate};
+use super::wsdl::{Operation, Service};
 
 /// A compiled schema file with all files that it refers to.
 ///
@@ -20,13 +25,15 @@ use super::validate::{Found, Root, validate};
 /// validates has its own model, which is created on first use and dropped with the schema. The first thread uses the
 /// model from loading, which until then is available to [`Schema::with_set`].
 pub struct Schema {
-    files: Arc<Files>,
+    catalog: Arc<Catalog>,
     path: Arc<str>,
     roots: Vec<ExpandedName>,
-    /// The number of roots in the file's own namespace. They come first.
+    /// The number of roots in the file's own namespace, or in the messages of a WSDL. They come first.
     own_roots: usize,
     /// The paths of all loaded files. This file comes first.
     documents: Vec<String>,
+    prefixes: Prefixes,
+    operations: BTreeMap<Text, Operation>,
     has_names_in_values: bool,
     spare: Mutex<Option<Box<SchemaSet>>>,
     /// The engines of all threads use this value to detect whether the schema still exists.
@@ -35,18 +42,18 @@ pub struct Schema {
 
 impl Schema {
     /// Loads and compiles a file.
-    pub(crate) fn load(files: &Arc<Files>, path: &str) -> Result<Self, Vec<Diagnostic>> {
-        let set = load(files, path)?;
-        let (roots, own_roots) = roots(&set);
-        let mut documents: Vec<String> = set.loaded_schema_locations().filter_map(from_location).collect();
-        documents.sort_unstable_by_key(|document| (document != path, document.clone()));
+    pub(crate) fn load(catalog: &Arc<Catalog>, path: &str) -> Result<Self, Vec<Diagnostic>> {
+        let Loaded { set, paths, prefixes, has_names_in_values, operations, messages } = load(catalog, path)?;
+        let (roots, own_roots) = roots(&set, messages.as_ref());
         Ok(Self {
-            files: Arc::clone(files),
+            catalog: Arc::clone(catalog),
             path: path.into(),
             roots,
             own_roots,
-            has_names_in_values: has_names_in_values(files, &documents),
-            documents,
+            documents: paths,
+            prefixes,
+            operations,
+            has_names_in_values,
             spare: Mutex::new(Some(Box::new(set))),
             life: Arc::new(()),
         })
@@ -65,15 +72,49 @@ impl Schema {
     /// Returns the root element for contracts that do not name one. There is one only if the file's own namespace has
     /// exactly one global element that is not abstract.
     pub fn only_root(&self) -> Option<&ExpandedName> {
-        match self.roots.get(..self.own_roots)? {
+        match self.own_roots() {
             [root] => Some(root),
             _ => None,
         }
     }
 
+    pub(crate) fn own_roots(&self) -> &[ExpandedName] {
+        self.roots.get(..self.own_roots).unwrap_or_default()
+    }
+
+    /// Returns an operation of a WSDL.
+    pub(crate) fn operation(&self, name: &str) -> Option<&Operation> {
+        self.operations.get(name)
+    }
+
+    pub(crate) fn prefixes(&self) -> &Prefixes {
+        &self.prefixes
+    }
+
+    /// Returns the schema as documents that refer only to each other. `locate` returns the URL of the document with a
+    /// [name](Published::name).
+    pub fn publish(&self, locate: &dyn Fn(&str) -> String) -> Vec<Published> {
+        let closure = Closure::of(&self.catalog, &self.path);
+        let documents = documents(&closure, &Service::of(&closure.files), &|_, path| locate(path));
+        let mut names: Vec<String> = Vec::new();
+        let publish = |one: Document<'_>| {
+            let source = one.file.map_or(one.namespace.as_str(), |file| file.path);
+            // A WSDL has several documents.
+            let earlier = names.iter().filter(|known| *known == source).count();
+            names.push(source.to_owned());
+            Published {
+                name: if earlier == 0 { source.to_owned() } else { format!("{source}#{earlier}") },
+                namespace: one.namespace.to_string(),
+                text: one.text.trim().to_owned(),
+                is_direct: one.is_direct,
+            }
+        };
+        documents.into_iter().map(publish).collect()
+    }
+
     /// Returns the text of this file, followed by the texts of all files that it refers to, sorted by path.
     pub fn texts(&self) -> impl Iterator<Item = &str> {
-        self.documents.iter().filter_map(|path| self.files.get(path.as_str())).map(|file| &*file.text)
+        self.documents.iter().filter_map(|path| self.catalog.files().get(path.as_str())).map(|file| &*file.text)
     }
 
     /// Reads from the engine's component model. Use this only at load time, because it may compile the schema again.
@@ -82,7 +123,7 @@ impl Schema {
         if let Some(set) = spare.as_deref() {
             return Ok(read(set));
         }
-        let set = Box::new(load(&self.files, &self.path)?);
+        let set = Box::new(load(&self.catalog, &self.path)?.set);
         let result = read(&set);
         *spare = Some(set);
         Ok(result)
@@ -118,7 +159,7 @@ impl Schema {
 
     fn take_set(&self) -> Option<(SchemaSet, bool)> {
         let spare = self.spare.lock().unwrap_or_else(PoisonError::into_inner).take();
-        let set = spare.map(|set| *set).or_else(|| load(&self.files, &self.path).ok())?;
+        let set = spare.map(|set| *set).or_else(|| Some(load(&self.catalog, &self.path).ok()?.set))?;
         Some((set, self.has_names_in_values))
     }
 }
@@ -129,15 +170,9 @@ impl fmt::Debug for Schema {
     }
 }
 
-/// Returns whether values can have the type `xs:QName` or `xs:NOTATION`. The engine then needs the namespace bindings
-/// of the document.
-fn has_names_in_values(files: &Files, documents: &[String]) -> bool {
-    let mut files = documents.iter().filter_map(|path| files.get(path.as_str()));
-    files.any(|file| file.text.contains("QName") || file.text.contains("NOTATION"))
-}
-
-/// Returns the global elements, and the number of those in the file's own namespace, which come first.
-fn roots(set: &SchemaSet) -> (Vec<ExpandedName>, usize) {
+/// Returns the global elements, and the number of those that come first: the elements of a WSDL's `messages`,
+/// or those in an XSD's own namespace.
+fn roots(set: &SchemaSet, messages: Option<&BTreeSet<ExpandedName>>) -> (Vec<ExpandedName>, usize) {
     let own = set.documents.first().and_then(|document| document.target_namespace);
     let mut roots = Vec::new();
     for (namespace, table) in &set.namespaces {
@@ -147,7 +182,7 @@ fn roots(set: &SchemaSet) -> (Vec<ExpandedName>, usize) {
             }
             let uri = namespace.map(|id| set.name_table.resolve(id)).unwrap_or_default();
             let name = ExpandedName { namespace: uri.into(), local: set.name_table.resolve(*name).into() };
-            roots.push((*namespace != own, name));
+            roots.push((messages.map_or(*namespace != own, |all| !all.contains(&name)), name));
         }
     }
     roots.sort_by(|(a_foreign, a), (b_foreign, b)| {

@@ -84,7 +84,7 @@ fn expand(raw: &str, start: usize, push: fn(&str, &mut String)) -> Result<Text> 
     Ok(Text::from(out))
 }
 
-/// Resolves a reference (productions 66 and 68). Without a document type, only five entities exist.
+/// Resolves a reference (productions 66 and 68). No DTD is read, so only five entities exist.
 fn reference(name: &str) -> Result<char, String> {
     let digits = match name {
         "amp" => return Ok('&'),

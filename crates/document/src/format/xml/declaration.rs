@@ -16,6 +16,9 @@ pub(super) fn read(cursor: &mut Cursor<'_>) -> Result<()> {
     if !value(cursor, "version", is_version, "the version of the document is not `1.0`")? {
         return cursor.refused("the XML declaration must begin with `version=\"1.0\"`");
     }
+    if cursor.part(0, cursor.at - 1).ends_with("1.1") {
+        restricted_characters(cursor)?;
+    }
     let spaced = cursor.skip_space();
     let spaced = match spaced && value(cursor, "encoding", is_encoding, "the encoding name is not valid")? {
         true => cursor.skip_space(),
@@ -26,6 +29,14 @@ pub(super) fn read(cursor: &mut Cursor<'_>) -> Result<()> {
         cursor.skip_space();
     }
     if cursor.eat("?>") { Ok(()) } else { cursor.refused("the XML declaration is not well-formed") }
+}
+
+/// Refuses the characters that XML 1.1 allows only as references (production 2a), although XML 1.0 allows them.
+fn restricted_characters(cursor: &Cursor<'_>) -> Result<()> {
+    match cursor.text().find(|character| matches!(character, '\u{7f}'..='\u{84}' | '\u{86}'..='\u{9f}')) {
+        Some(at) => cursor.refused_at(at, "XML 1.1 allows this control character only as a reference"),
+        None => Ok(()),
+    }
 }
 
 /// Reads a pseudo attribute if it is next, and checks its value with `is_one`.

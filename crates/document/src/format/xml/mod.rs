@@ -6,6 +6,8 @@ mod content;
 mod cursor;
 mod declaration;
 mod decode;
+mod doctype;
+mod excerpt;
 mod names;
 mod path;
 mod reader;
@@ -20,13 +22,15 @@ mod tests;
 pub use canonical::{canonical, canonical_at};
 pub use chars::{Look, is_char, is_ncname, look, not_char};
 pub(super) use decode::decode;
+pub use excerpt::root_text;
+pub(crate) use excerpt::{Excerpt, element_span};
 pub use names::Names;
 pub use path::path;
 pub use reader::{read, read_text};
 pub use scope::XML_NAMESPACE;
 pub use tree::{Attribute, Binding, Element, ExpandedName, NameId, Node, PrefixId, Tree};
 pub(crate) use writer::push_value;
-pub use writer::{pretty, write};
+pub use writer::{escaped, pretty, write};
 
 /// Returns the line and column of an offset in the text that [`read_text`] has read. Both start at 1.
 pub fn locate(text: &str, offset: u32) -> (u32, u32) {

@@ -1,5 +1,5 @@
-//! A strict reader. It refuses documents that are not namespace-well-formed XML 1.0, and all document type
-//! declarations.
+//! A strict reader. It refuses documents that are not namespace-well-formed XML 1.0, and document type
+//! declarations with an internal subset.
 //!
 //! It reads the decoded text in one pass without recursion. We tested a library first: its strictest settings accepted
 //! 149 of 243 ill-formed documents. To close these gaps, we would have had to scan every tag again.
@@ -14,7 +14,7 @@ use super::chars::{is_space, not_char};
 use super::cursor::{Cursor, Result};
 use super::recent::{Of, Recent, Written};
 use super::scope::Scope;
-use super::{Attribute, Binding, NameId, PrefixId, Tree, content, declaration, path};
+use super::{Attribute, Binding, NameId, PrefixId, Tree, content, declaration, doctype, path};
 
 /// Memory is reserved for one node per this many bytes, and for at most [`MANY_NODES`].
 const BYTES_A_NODE: usize = 16;
@@ -90,13 +90,17 @@ impl<'l> Reader<'l> {
         if declaration::begins(self.cursor.text().as_bytes()) {
             declaration::read(&mut self.cursor)?;
         }
-        let mut rooted = false;
+        let (mut typed, mut rooted) = (false, false);
         while !self.cursor.is_at_end() {
             let length = self.cursor.until_byte(b'<').unwrap_or(self.cursor.rest().len());
             self.character_data(length)?;
             match self.cursor.ahead(1) {
                 _ if self.cursor.is_at_end() => {}
                 Some(b'/') => self.end_tag()?,
+                Some(b'!') if !typed && !rooted && self.cursor.rest().starts_with(doctype::START) => {
+                    typed = true;
+                    doctype::skip(&mut self.cursor)?;
+                }
                 Some(b'!') => self.comment_or_cdata()?,
                 Some(b'?') => self.instruction()?,
                 _ if self.open.is_empty() && rooted => return self.cursor.refused("more than one root element"),
@@ -305,13 +309,15 @@ impl<'l> Reader<'l> {
             self.cursor.at = end + "]]>".len();
             return Ok(());
         }
-        if self.cursor.rest().starts_with("<!DOCTYPE") {
-            return Err(Refusal::new("xml-doctype", start, "a document type declaration is not allowed"));
+        if self.cursor.rest().starts_with(doctype::START) {
+            let message = "a document type declaration is only allowed once, before the root element";
+            return Err(Refusal::new("xml-doctype", start, message));
         }
         self.cursor.refused("`<!` must begin a comment or, inside an element, a CDATA section")
     }
 
-    /// Reads a processing instruction (production 16). Its target cannot be `xml`.
+    /// Reads a processing instruction (production 16). Its target cannot be `xml`. Outside the root element, it is
+    /// dropped like a comment.
     fn instruction(&mut self) -> Result<()> {
         let (start, offset) = (self.cursor.at, self.cursor.offset());
         self.cursor.at += 2;
@@ -328,8 +334,10 @@ impl<'l> Reader<'l> {
             return self.cursor.refused("white space is missing after the processing instruction's target");
         }
         self.cursor.at += length + 2;
-        self.count()?;
-        self.tree.instruction(target, offset);
+        if !self.open.is_empty() {
+            self.count()?;
+            self.tree.instruction(target, offset);
+        }
         Ok(())
     }
 

@@ -45,7 +45,7 @@ pub enum Node {
         /// The byte offset in the decoded body.
         offset: u32,
     },
-    /// A processing instruction. It is kept so that conversion can refuse it.
+    /// A processing instruction inside the root element. It is kept so that conversion can refuse it.
     Instruction {
         /// The target.
         target: Text,

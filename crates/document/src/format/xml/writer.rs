@@ -3,7 +3,7 @@
 use crate::format::scan;
 use crate::message::{Limits, Violation};
 
-use super::chars::{is_marked, marked};
+use super::chars::{is_char, is_marked, marked};
 use super::{Element, NameId, Node, PrefixId, Tree};
 
 /// The expected size of a node in bytes: its tags and a short text.
@@ -185,6 +185,14 @@ fn end(tree: &Tree, element: &Element, out: &mut String) {
             out.push('>');
         }
     }
+}
+
+/// Escapes a text for the content of an element or the value of an attribute. Characters that XML does not allow
+/// become U+FFFD.
+pub fn escaped(text: &str) -> String {
+    let mut out = String::with_capacity(text.len());
+    push_value(&text.replace(|character| !is_char(character), "\u{FFFD}"), &mut out);
+    out.replace('>', "&gt;").replace('\'', "&apos;")
 }
 
 fn push_text(text: &str, out: &mut String) {

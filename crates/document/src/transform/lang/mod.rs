@@ -15,7 +15,9 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 
+use crate::contract::{Contract, Registry};
 use crate::diagnostic::codes;
 use crate::message::{Limits, Text, Value};
 
@@ -47,6 +49,8 @@ struct Code {
     reads_input: bool,
     globals: Vec<GlobalRead>,
     keys: Vec<Keys>,
+    /// The contracts of `fromxml` and `toxml`.
+    contracts: Vec<Arc<Contract>>,
 }
 
 /// A place in the source that reads a global variable.
@@ -67,7 +71,14 @@ struct Keys {
 impl Default for Code {
     fn default() -> Self {
         let main = node::Node { kind: node::Kind::Empty, span: None, one: false, members: 0 };
-        Self { main, defs: Vec::new(), reads_input: false, globals: Vec::new(), keys: Vec::new() }
+        Self {
+            main,
+            defs: Vec::new(),
+            reads_input: false,
+            globals: Vec::new(),
+            keys: Vec::new(),
+            contracts: Vec::new(),
+        }
     }
 }
 
@@ -98,6 +109,16 @@ pub struct RunError {
 impl Program {
     /// Compiles a source. `variables` are the global variables that a run will bind, without `$`, in order.
     pub fn compile(source: &str, variables: &[&str], tables: &Tables) -> Result<Self, Vec<CompileError>> {
+        Self::compile_with(source, variables, tables, None)
+    }
+
+    /// Compiles a source that can name contracts.
+    pub(super) fn compile_with(
+        source: &str,
+        variables: &[&str],
+        tables: &Tables,
+        contracts: Option<&Registry>,
+    ) -> Result<Self, Vec<CompileError>> {
         let failed = |message: String| {
             vec![CompileError { code: codes::MAPPING_SYNTAX, span: 0..source.len(), message, hint: None }]
         };
@@ -108,7 +129,7 @@ impl Program {
         std::thread::scope(|scope| {
             let compile = || {
                 let tables = lower::shared(tables);
-                syntax::parse(source, |term| lower::Lower::new(source, variables, &tables).program(&term))
+                syntax::parse(source, |term| lower::Lower::new(source, variables, &tables, contracts).program(&term))
             };
             let thread = std::thread::Builder::new().stack_size(syntax::STACK_BYTES).spawn_scoped(scope, compile);
             let thread = thread.map_err(|error| failed(format!("the program cannot be compiled: {error}")))?;
@@ -185,6 +206,11 @@ impl Program {
     fn error(&self, message: &str, span: node::Span, limit: bool) -> RunError {
         let span = span.map_or(0..self.source_len, |(start, end)| start as usize..end as usize);
         RunError { message: message.to_owned(), span, limit }
+    }
+
+    /// Returns the contracts that the program names.
+    pub(super) fn contracts(&self) -> &[Arc<Contract>] {
+        &self.code.contracts
     }
 
     /// Returns whether the program reads its input. A constant does not.

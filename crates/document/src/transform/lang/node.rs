@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use jaq_core::ops::{Cmp, Math};
 
+use crate::contract::Contract;
 use crate::message::{Near, Text, Value};
 
 use super::builtins::native::Native;
@@ -194,6 +195,8 @@ pub(crate) enum Kind {
     Special(Special, Box<[Node]>),
     Regex(RegexOp, Arc<Regex>, Option<Box<Node>>),
     Table(Arc<str>, Arc<BTreeMap<Text, Value>>),
+    FromXml(Arc<Contract>),
+    ToXml(Arc<Contract>),
 }
 
 /// The common part of `reduce` and `foreach`.
@@ -221,6 +224,7 @@ impl Kind {
         match self {
             Self::Identity | Self::Const(_) | Self::Var(_) | Self::Global(_) => true,
             Self::Array(_) | Self::Record(..) | Self::Format(_) | Self::Table(..) => true,
+            Self::FromXml(_) | Self::ToXml(_) => true,
             Self::Recurse | Self::Empty | Self::Closure(_) | Self::Comma(_) | Self::Break(_) => false,
             Self::Path(base, steps) => base.one && steps.iter().all(Step::one),
             Self::Not(inner) | Self::Negate(inner) => inner.one,

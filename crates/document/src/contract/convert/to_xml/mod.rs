@@ -6,6 +6,7 @@ mod element;
 mod graft;
 mod members;
 mod names;
+mod notation;
 mod path;
 mod sequence;
 mod turns;
@@ -55,6 +56,8 @@ struct Writer<'v> {
     found: Vec<Found<'v>>,
     /// The start of the innermost object's part.
     base: usize,
+    /// The numbers that no pattern allows. The search for a notation is costly, so it ends when enough have failed.
+    misfits: usize,
     violations: Vec<Violation>,
 }
 
@@ -69,6 +72,7 @@ impl<'v> Writer<'v> {
             places: Vec::with_capacity(8),
             found: Vec::with_capacity(32),
             base: 0,
+            misfits: 0,
             violations: Vec::new(),
         }
     }

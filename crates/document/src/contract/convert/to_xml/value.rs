@@ -3,10 +3,10 @@
 use crate::contract::convert::lexical;
 use crate::contract::plan::types::{Kind, Simple, SimpleIx};
 use crate::format::xml::{Look, is_ncname, look};
-use crate::message::{Text, Value};
+use crate::message::{MAX_VIOLATIONS, Text, Value};
 
-use super::Writer;
 use super::path::Step;
+use super::{Writer, notation};
 
 /// A value in its lexical form.
 #[derive(Default)]
@@ -42,10 +42,10 @@ impl<'v> Writer<'v> {
             (Kind::Boolean { no, .. }, Value::Bool(false)) => return Some(Lexical::plain(Text::borrowed(no))),
             (Kind::Integer | Kind::Decimal, Value::Number(number)) => {
                 if let Some(text) = lexical::decimal_text(number, simple.kind == Kind::Integer) {
-                    return Some(Lexical::plain(text));
+                    return Some(self.number(simple, text));
                 }
             }
-            (Kind::Double, Value::Number(number)) => return Some(Lexical::plain(number.to_text())),
+            (Kind::Double, Value::Number(number)) => return Some(self.number(simple, number.to_text())),
             (Kind::Integer | Kind::Decimal, Value::String(text))
                 if lexical::decimal(text, simple.kind == Kind::Integer).is_some() =>
             {
@@ -62,6 +62,17 @@ impl<'v> Writer<'v> {
         }
         self.refuse_value(&simple.kind, value);
         None
+    }
+
+    /// Writes a number as the patterns of its type demand. If none allows it, validation reports that.
+    fn number(&mut self, simple: &Simple, text: Text) -> Lexical {
+        let patterns = &simple.facets.notations;
+        if patterns.is_empty() || self.misfits > MAX_VIOLATIONS {
+            return Lexical::plain(text);
+        }
+        let found = notation::matching(&text, patterns, simple.kind == Kind::Integer);
+        self.misfits += usize::from(found.is_none());
+        Lexical::plain(found.unwrap_or(text))
     }
 
     fn list(&mut self, item: SimpleIx, items: &[Value]) -> Option<Lexical> {

@@ -2,7 +2,7 @@
 
 use bigdecimal::BigDecimal;
 
-use crate::contract::json::{At, Sources, is_alone, target};
+use crate::contract::json::{At, Pattern, Sources, target};
 use crate::message::Value;
 
 /// The maximum number of alternatives at one place. Further `anyOf` and `oneOf` are ignored.
@@ -67,7 +67,7 @@ pub(super) fn alternatives<'s>(sources: &'s Sources, schemas: Vec<At<'s>>) -> Ve
         };
         let reference = members.get("$ref").and_then(Value::as_str);
         rest.extend(reference.and_then(|reference| target(sources, &at.base, reference)));
-        if reference.is_some() && is_alone(sources, &at.base) {
+        if reference.is_some() && at.base.draft.ignores_beside_references() {
             open.push((rest, flat));
             continue;
         }
@@ -227,8 +227,7 @@ pub(super) fn of_name<'s>(at: &At<'s>, name: &str) -> Vec<At<'s>> {
     let mut found: Vec<At<'s>> = Vec::new();
     found.extend(at.schema.get("properties").and_then(|properties| properties.get(name)).map(|own| at.part(own)));
     if let Some(Value::Object(patterns)) = at.schema.get("patternProperties") {
-        let matching =
-            patterns.iter().filter(|(pattern, _)| regex::Regex::new(pattern).is_ok_and(|regex| regex.is_match(name)));
+        let matching = patterns.iter().filter(|(pattern, _)| Pattern::matches(pattern, name));
         found.extend(matching.map(|(_, schema)| at.part(schema)));
     }
     if found.is_empty() {

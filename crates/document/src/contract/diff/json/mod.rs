@@ -25,7 +25,7 @@ const DEEPEST: usize = 60;
 
 /// Returns the places where `from` allows a value that `to` refuses.
 pub(super) fn breaks(from: &JsonSchema, to: &JsonSchema, sides: Sides) -> Vec<super::Break> {
-    let ((from_sources, ..), (to_sources, ..)) = (from.place(), to.place());
+    let (from_sources, to_sources) = (from.sources(), to.sources());
     let (Some(from), Some(to)) = (start(from), start(to)) else { return Vec::new() };
     let mut walk = Walk {
         from: from_sources,

@@ -2,7 +2,7 @@
 
 use bigdecimal::{BigDecimal, Zero};
 
-use crate::contract::json::At;
+use crate::contract::json::{At, Pattern};
 use crate::message::Value;
 
 use super::alternative::{Alternative, decimal};
@@ -49,10 +49,9 @@ pub(super) fn demands(from: &Alternative<'_>, to: &At<'_>, whose: &str) -> Vec<S
             for key in ["pattern", "format"] {
                 let Some(wanted) = to.schema.get(key).and_then(Value::as_str) else { continue };
                 let has_own = from.all(key).any(|own| own.as_str() == Some(wanted));
-                let regex = (key == "pattern").then(|| regex::Regex::new(wanted).ok()).flatten();
-                let matches = |value: &Value| match (&regex, value) {
-                    (Some(regex), Value::String(text)) => regex.is_match(text),
-                    _ => false,
+                let pattern = (key == "pattern").then(|| Pattern::new(wanted).ok()).flatten();
+                let matches = |value: &Value| {
+                    pattern.as_ref().zip(value.as_str()).is_some_and(|(pattern, text)| pattern.finds(text))
                 };
                 if !has_own && !listed(&matches) {
                     demand(format!("it may violate the {key} `{wanted}`"));

@@ -20,7 +20,7 @@ pub(crate) use beyond::Beyond;
 pub(crate) use identity::{Constraint, Field};
 pub(crate) use letters::Letter;
 pub(crate) use model::{Graph, Leaf, Letters, Model, State, Step};
-pub(crate) use pattern::translate;
+pub(crate) use pattern::{Pattern, translate};
 pub(crate) use value::{Check, Form, Identity, is_uri};
 
 use std::collections::HashMap;

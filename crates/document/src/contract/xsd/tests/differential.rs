@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::Arc;
 
 use crate::contract::Files;
 use crate::contract::xsd::Schema;
@@ -144,7 +143,7 @@ fn agrees_with_xmllint() {
         let text = std::fs::read_to_string(entry.path()).unwrap();
         files.insert(name.as_str().into(), SourceFile::new(name.as_str(), text));
     }
-    let files = Arc::new(files);
+    let files = super::catalog(files);
     let folder = tempfile::tempdir().unwrap();
     let mut random = fastrand::Rng::with_seed(7);
     let mut verdicts = [0, 0];

@@ -6,6 +6,7 @@ mod white_space;
 
 use std::sync::Arc;
 
+use crate::contract::catalog::Catalog;
 use crate::contract::{Contract, Files, Registry, is_surely_valid};
 use crate::diagnostic::{Diagnostic, SourceFile};
 use crate::format::xml::{Tree, read};
@@ -14,9 +15,13 @@ use crate::message::Limits;
 use super::Schema;
 use super::validate::Found;
 
-fn files(files: &[(&str, &str)]) -> Arc<Files> {
+fn files(files: &[(&str, &str)]) -> Files {
     let file = |(path, text): &(&str, &str)| ((*path).into(), SourceFile::new(format!("schemas/{path}"), *text));
-    Arc::new(files.iter().map(file).collect())
+    files.iter().map(file).collect()
+}
+
+fn catalog(files: Files) -> Arc<Catalog> {
+    Arc::new(Catalog::new(files, Default::default()))
 }
 
 fn schema(body: &str) -> String {
@@ -24,7 +29,7 @@ fn schema(body: &str) -> String {
 }
 
 fn load(all: &[(&str, &str)]) -> Result<Schema, Vec<Diagnostic>> {
-    Schema::load(&files(all), all[0].0)
+    Schema::load(&catalog(files(all)), all[0].0)
 }
 
 /// Parses well-formed XML.
@@ -55,7 +60,7 @@ fn verdict(contract: &Contract, xml: &str, wanted: bool, case: &str) {
 /// Returns the contract for the element `root`.
 fn contract(text: &str) -> Arc<Contract> {
     let files = files(&[("a.xsd", text)]);
-    Registry::new(files.as_ref().clone()).resolve("a#root").unwrap()
+    Registry::new(files).resolve("a#root").unwrap()
 }
 
 /// Asserts that documents are valid.
@@ -412,7 +417,7 @@ fn ubl_samples_are_valid() {
     all.insert("all.xsd".into(), SourceFile::new("all.xsd", text));
 
     let (start, before) = (std::time::Instant::now(), resident());
-    let schema = Schema::load(&Arc::new(all), "all.xsd").unwrap();
+    let schema = Schema::load(&catalog(all), "all.xsd").unwrap();
     eprintln!("{} kinds of document: loaded in {:?}", roots.len(), start.elapsed());
     for (path, tree) in &samples {
         let found = schema.validate(tree, Some(&name(tree)));

@@ -171,10 +171,13 @@ const REFUSED: &[(&str, &[&str])] = &[
     (
         "2.8 Prolog: the document type declaration",
         &[
-            "<!DOCTYPE a><a/>",
+            "<?xml version='1.1'?><!DOCTYPE a><a>\u{7f}</a>",
+            "<!DOCTYPE><a/>",
+            "<!DOCTYPE a><!DOCTYPE a><a/>",
+            "<!DOCTYPE a PUBLIC '{' 'a.dtd'><a/>",
             "<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;</a>",
-            "<!DOCTYPE a SYSTEM 'file:///etc/passwd'><a/>",
-            "<?xml version='1.0'?>\n<!-- c -->\n<!DOCTYPE a><a/>",
+            "<!DOCTYPE a SYSTEM 'a.dtd'><a>&e;</a>",
+            "<?xml version='1.0'?>\n<!-- c -->\n<!DOCTYPE a SYSTEM><a/>",
             "<!doctype a><a/>",
             "<!DOCTYP a><a/>",
             "<a><!DOCTYPE a></a>",

@@ -257,8 +257,9 @@ const NEVER_FAIL: [&str; 17] = [
 /// Returns the types that a function takes. `None` if it takes all types, or if there is no simple rule.
 fn takes(name: &str) -> Option<&'static [&'static str]> {
     Some(match name {
-        "utf8bytelength" | "fromjson" | "startswith" | "endswith" | "trim" | "ltrim" | "rtrim" | "ascii_downcase"
-        | "ascii_upcase" | "explode" | "split" | "fromdateiso8601" | "strptime" | "md5" | "sha256" => &["string"],
+        "utf8bytelength" | "fromjson" | "fromxml" | "startswith" | "endswith" | "trim" | "ltrim" | "rtrim"
+        | "ascii_downcase" | "ascii_upcase" | "explode" | "split" | "fromdateiso8601" | "strptime" | "md5"
+        | "sha256" => &["string"],
         "floor" | "ceil" | "round" | "trunc" | "rint" | "decimal" | "fabs" | "sqrt" | "cbrt" | "exp" | "log" => {
             &["number"]
         }
@@ -286,7 +287,7 @@ fn gives(name: &str, input: &Shape) -> Shape {
         "type" => Shape::one_of(input.types().into_iter().map(Text::borrowed), None),
         "tostring" if input.types() == ["string"] => input.clone(),
         "tostring" | "tojson" | "trim" | "ltrim" | "rtrim" | "ascii_downcase" | "ascii_upcase" | "implode" | "join"
-        | "todateiso8601" | "strftime" | "strflocaltime" | "md5" | "sha256" => Shape::text(),
+        | "todateiso8601" | "strftime" | "strflocaltime" | "md5" | "sha256" | "toxml" => Shape::text(),
         "tonumber" => match (&input.text, input.number.clone()) {
             (None, number) => Shape { number, ..Shape::default() },
             _ => Shape::number(),

@@ -279,6 +279,8 @@ impl<'p> Walk<'p> {
             Kind::Special(special, args) => self.special(node, *special, args, env, input),
             Kind::Regex(op, _, with) => self.regex(node, *op, with.as_deref(), env, input),
             Kind::Table(name, table) => self.table(node, name, table, input),
+            Kind::FromXml(contract) => Outs::sure(contract.outline().as_ref().map_or_else(Shape::anything, Shape::of)),
+            Kind::ToXml(_) => Outs::sure(Shape::text()),
         }
     }
 

@@ -6,3 +6,4 @@ pub(crate) mod native;
 pub(crate) mod pattern;
 pub(crate) mod special;
 pub(crate) mod time;
+pub(crate) mod xml;

@@ -15,7 +15,7 @@ use crate::transform::lang::eval::{num, ops};
 use crate::transform::time_zone;
 
 use super::collections::{add, contains, flatten, from_entries, has, indices, keys, reverse, to_entries, transpose};
-use super::{format, time};
+use super::{format, time, xml};
 
 /// A function from an input and arguments to a value.
 type Function = fn(&Run<'_>, &Value, &[&Value]) -> Flow<Value>;
@@ -60,6 +60,8 @@ pub(crate) const ALL: &[Native] = &[
         crate::format::json::read(text.as_bytes(), run.limits())
             .map_err(|violation| fail(format!("the string is not JSON: {violation}")))
     }),
+    native("fromxml", 0, |run, v, _| xml::read(run, v, None)),
+    native("toxml", 0, |run, v, _| xml::write(run, v, None)),
     native("tonumber", 0, to_number),
     native("toboolean", 0, to_boolean),
     native("keys", 0, |run, v, _| keys(run, v, true)),

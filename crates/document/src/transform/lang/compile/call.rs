@@ -53,8 +53,18 @@ const REGEXES: &[(&str, RegexOp, bool)] = &[
 ];
 
 /// The functions that compile to nodes of their own.
-const FORMS: &[(&str, usize)] =
-    &[("empty", 0), ("not", 0), ("true", 0), ("false", 0), ("null", 0), ("map", 1), ("select", 1), ("table", 1)];
+const FORMS: &[(&str, usize)] = &[
+    ("empty", 0),
+    ("not", 0),
+    ("true", 0),
+    ("false", 0),
+    ("null", 0),
+    ("map", 1),
+    ("select", 1),
+    ("table", 1),
+    ("fromxml", 1),
+    ("toxml", 1),
+];
 
 impl<'s> Lower<'s> {
     pub(crate) fn call(&mut self, name: &'s str, args: &[Term<&'s str>]) -> Node {
@@ -135,9 +145,34 @@ impl<'s> Lower<'s> {
                 let name_of = self.term(name_of);
                 return Some(self.table(name, &name_of));
             }
+            ("fromxml" | "toxml", [reference]) => {
+                let reference = self.term(reference);
+                return Some(self.xml(name, &reference));
+            }
             _ => return None,
         };
         Some(self.node(kind, span))
+    }
+
+    /// Compiles `fromxml` or `toxml` with a contract.
+    fn xml(&mut self, call: &'s str, reference: &Node) -> Node {
+        let span = self.call_span(call, std::slice::from_ref(reference));
+        let (Some(Value::String(name)), Some(contracts)) = (reference.constant(), self.contracts) else {
+            let message = "the contract must be a constant string that names an XML contract of the project".to_owned();
+            let hint = format!("write `{call}(\"erp/order#Order\")`");
+            return self.error(codes::CONTRACT_UNKNOWN, union(reference.span, span), message, Some(hint));
+        };
+        match contracts.resolve(name) {
+            Ok(contract) if contract.xml_schema().is_some() => {
+                self.used_contracts.push(Arc::clone(&contract));
+                self.node(if call == "fromxml" { Kind::FromXml(contract) } else { Kind::ToXml(contract) }, span)
+            }
+            Ok(_) => {
+                let message = format!("`{name}` is a JSON Schema, which does not describe XML");
+                self.error(codes::CONTRACT_MISMATCH, reference.span, message, Some("name an XSD or a WSDL".to_owned()))
+            }
+            Err(error) => self.error(error.code, reference.span, error.message, error.hint),
+        }
     }
 
     fn table(&mut self, call: &'s str, name: &Node) -> Node {

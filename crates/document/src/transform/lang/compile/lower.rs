@@ -7,6 +7,7 @@ use jaq_core::load::parse::{self, BinaryOp, Term};
 use jaq_core::ops::Math;
 use jaq_core::path;
 
+use crate::contract::{Contract, Registry};
 use crate::diagnostic::codes;
 use crate::message::{Limits, Text, Value};
 use crate::transform::lang::eval::ops;
@@ -29,6 +30,8 @@ pub(crate) struct Lower<'s> {
     pub(crate) source: &'s str,
     pub(crate) variables: &'s [&'s str],
     pub(crate) tables: &'s SharedTables<'s>,
+    pub(crate) contracts: Option<&'s Registry>,
+    pub(crate) used_contracts: Vec<Arc<Contract>>,
     pub(crate) names: Vec<(&'s str, Entry)>,
     pub(crate) slots: usize,
     pub(crate) defs: Vec<Option<Def>>,
@@ -47,11 +50,18 @@ pub(crate) fn shared(tables: &Tables) -> SharedTables<'_> {
 }
 
 impl<'s> Lower<'s> {
-    pub(crate) fn new(source: &'s str, variables: &'s [&'s str], tables: &'s SharedTables<'s>) -> Self {
+    pub(crate) fn new(
+        source: &'s str,
+        variables: &'s [&'s str],
+        tables: &'s SharedTables<'s>,
+        contracts: Option<&'s Registry>,
+    ) -> Self {
         Self {
             source,
             variables,
             tables,
+            contracts,
+            used_contracts: Vec::new(),
             names: Vec::new(),
             slots: 0,
             defs: Vec::new(),
@@ -72,7 +82,14 @@ impl<'s> Lower<'s> {
             return Err(self.errors);
         }
         let reads_input = super::reads::reads(&main, &self.defs, &mut BTreeMap::new());
-        Ok(Code { main, defs: self.defs, reads_input, globals: self.globals, keys: self.keys })
+        Ok(Code {
+            main,
+            defs: self.defs,
+            reads_input,
+            globals: self.globals,
+            keys: self.keys,
+            contracts: self.used_contracts,
+        })
     }
 
     pub(crate) fn error(&mut self, code: &'static str, span: Span, message: String, hint: Option<String>) -> Node {

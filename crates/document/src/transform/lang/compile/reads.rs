@@ -12,7 +12,7 @@ pub(crate) fn reads(node: &Node, defs: &[Option<Def>], known: &mut BTreeMap<usiz
         // A filter parameter counts where it is passed.
         Kind::Closure(_) => false,
         Kind::Identity | Kind::Recurse | Kind::Format(_) | Kind::Native(..) | Kind::Special(..) => true,
-        Kind::Regex(..) | Kind::Table(..) => true,
+        Kind::Regex(..) | Kind::Table(..) | Kind::FromXml(_) | Kind::ToXml(_) => true,
         Kind::Assign(..) | Kind::Update(..) | Kind::UpdateMath(..) | Kind::UpdateAlternative(..) => true,
         Kind::Not(inner) | Kind::Array(inner) | Kind::Negate(inner) | Kind::Label(inner) => any(&[inner]),
         Kind::Path(base, steps) => any(&[base]) || steps.iter().flat_map(indices).any(|index| any(&[index])),

@@ -139,6 +139,7 @@ impl Run<'_> {
             }
             Kind::Identity | Kind::Const(_) | Kind::Var(_) | Kind::Global(_) => out(self.one(node, env, input)?),
             Kind::Array(_) | Kind::Record(..) | Kind::Format(_) | Kind::Table(..) => out(self.one(node, env, input)?),
+            Kind::FromXml(_) | Kind::ToXml(_) => out(self.one(node, env, input)?),
         }
     }
 

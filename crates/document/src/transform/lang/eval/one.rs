@@ -3,8 +3,8 @@
 use jaq_core::ops::{Cmp, Math};
 
 use crate::message::{Text, Value};
-use crate::transform::lang::builtins::format;
 use crate::transform::lang::builtins::native::Native;
+use crate::transform::lang::builtins::{format, xml};
 use crate::transform::lang::node::{Format, Kind, Node, Pattern, Piece};
 
 use super::env::{Bound, Env};
@@ -75,6 +75,8 @@ impl Run<'_> {
                 Ok(())
             }
             Kind::Native(native, args) => self.put_native(native, args, env, input, place),
+            Kind::FromXml(contract) => xml::read(self, input, Some(contract)).map(|value| set(place, value)),
+            Kind::ToXml(contract) => xml::write(self, input, Some(contract)).map(|value| set(place, value)),
             Kind::Table(name, table) => {
                 set(place, format::lookup(self, name, table, input)?.clone());
                 Ok(())

@@ -3,9 +3,13 @@
 //! XML becomes an ordered tree of `{"name", "ns", "attributes", "children"}`. JSON becomes XML in the vocabulary of
 //! XPath and XQuery Functions and Operators 3.1, section 17.5 (`json-to-xml`).
 
+mod element;
+
 use crate::message::{Limits, Members, Text, Value, Violation};
 
 use super::xml::{Attribute, Binding, Element, Node, PrefixId, Tree, is_char, locate};
+
+pub use element::element_to_text;
 
 /// The namespace of the elements of `json-to-xml`.
 const FUNCTIONS: &str = "http://www.w3.org/2005/xpath-functions";

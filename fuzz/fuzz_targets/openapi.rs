@@ -1,0 +1,7 @@
+#![no_main]
+
+mod vendors;
+
+libfuzzer_sys::fuzz_target!(|data: &[u8]| {
+    vendors::openapi(data);
+});

@@ -1,0 +1,4 @@
+from: crm#Record
+to: any
+map: |
+  [.Record["#seq"][] | .Result // .["#any"] | fromxml | .children[0]]
