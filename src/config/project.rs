@@ -136,7 +136,7 @@ impl Project {
             diagnostics.extend(wrong);
         }
         // The schemas in use are loaded by now. The unused parts of a vendor's description must not stop the routes.
-        let of_schemas = if sources.routes.is_empty() { contracts.check() } else { contracts.check_leniently() };
+        let of_schemas = contracts.check_leniently();
         let is_reported = |one: &Diagnostic| {
             diagnostics.iter().any(|known| {
                 (&known.file.path, &known.span, &known.message) == (&one.file.path, &one.span, &one.message)

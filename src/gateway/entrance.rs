@@ -123,7 +123,7 @@ pub(super) async fn accept(
     access.route = Some(Text::from(plan.name()));
     let most = body_limit(entrance, now, plan, &request.head)?;
     entrance.shared.inlet.accepts().map_err(|error| fail(&error.into(), access))?;
-    let _connection = share(&entrance.connections, plan, 1, "limits.connections", access)?;
+    let _connection = share(&entrance.connections, plan.queue(), 1, "limits.connections", access)?;
     let (url, accepted_callers) = (url(entrance, now, &request.head), door.callers.as_deref());
     // Most callers are known by a header. A signature covers the body, which is read first then.
     let early = identify(now, accepted_callers, &request.head, &request.peer, &url, None).await;
@@ -152,7 +152,7 @@ pub(super) async fn accept(
     // `body` counts towards the limit of the listener until the response, also after a form is converted.
     let message = message::of_request(&request.head, body.clone(), door, values, &caller)
         .map_err(|failure| Box::new(of_failure(&failure, None)))?;
-    let _memory = share(&entrance.bodies, plan, body.len(), "limits.bodies", access)?;
+    let _memory = share(&entrance.bodies, plan.queue(), body.len(), "limits.bodies", access)?;
     let key = Key::of(&request.head)
         .map_err(|_| Box::new(problem(StatusCode::BAD_REQUEST, "The header `Idempotency-Key` is not valid")))?;
     let sender = Sender::new(plan.name(), &caller, &now.settings.callers, request, &body);
@@ -167,15 +167,15 @@ pub(super) async fn accept(
     })
 }
 
-/// Takes a part of one of the listener's limits for a request.
+/// Takes a part of one of the listener's limits for a request. `holder` is the queue of a route, or the path of a service.
 pub(super) fn share<'s>(
     shares: &'s Shares,
-    plan: &Plan,
+    holder: &Text,
     amount: usize,
     setting: &str,
     access: &mut Access,
 ) -> Result<Share<'s>, Refused> {
-    shares.take(plan.queue(), amount).ok_or_else(|| {
+    shares.take(holder, amount).ok_or_else(|| {
         access.failed = Some(format!("the waiting requests of the route have used up its share of `{setting}`"));
         Box::new(busy())
     })

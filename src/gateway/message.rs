@@ -62,7 +62,7 @@ pub(super) fn one(head: &Parts, name: &HeaderName) -> Result<Option<Text>, Failu
 }
 
 /// Checks the value of a header or a parameter.
-pub(super) fn text<'v>(name: &str, value: &'v [u8]) -> Result<&'v str, Failure> {
+fn text<'v>(name: &str, value: &'v [u8]) -> Result<&'v str, Failure> {
     if value.len() > LONGEST {
         return Err(refused(Kind::Limit, format!("the value of `{name}` is longer than {LONGEST} bytes")));
     }

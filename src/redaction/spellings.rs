@@ -29,7 +29,7 @@ fn character(character: char) -> String {
         '\u{80}'..='\u{ff}' => format!(r"|\x{code:02x}"),
         _ => String::new(),
     };
-    format!(r"(?i:{url}|{json}|&#0*{code};|&#x0*{code:x};|&[a-z]{{2,8}};|\\{{0,3}}{plain}{other})")
+    format!(r"(?i:{url}|{json}|&(?:amp;)*(?:#0*{code}|#x0*{code:x}|[a-z]{{2,8}});|\\{{0,3}}{plain}{other})")
 }
 
 #[cfg(test)]
@@ -47,7 +47,7 @@ mod tests {
                 (0, text) => url::form_urlencoded::byte_serialize(text.as_bytes()).collect(),
                 (1, text) => text.encode_utf16().map(|unit| format!("\\u{unit:04X}")).collect::<Vec<_>>().concat(),
                 (2, _) => format!("&#{};", u32::from(character)),
-                (3, _) => format!("&#x{:X};", u32::from(character)),
+                (3, _) => format!("&amp;#x{:X};", u32::from(character)),
                 (_, text) => text,
             };
             let spelled: String = secret.chars().map(escape).collect();

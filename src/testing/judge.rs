@@ -276,18 +276,19 @@ impl Judge<'_> {
         };
         let (differences, fix) = match result {
             Ok((differences, _)) if differences.is_empty() => return,
-            Ok(result) => result,
+            Ok((differences, fix)) => (differences, Some(fix)),
+            // A body of another format would make the test file invalid.
             Err((format, wrong)) => {
                 let found = format!("{} ({wrong})", shown(found));
-                (vec![Difference::new("", Some(format), Some(&found))], Fix::Text(text()))
+                (vec![Difference::new("", Some(format), Some(&found))], None)
             }
         };
         let fix = match &expected.file {
-            Some(path) => Fix::File(path.clone(), found.body.to_vec()),
+            Some(path) => fix.map(|_| Fix::File(path.clone(), found.body.to_vec())),
             None => fix,
         };
         let key = if expected.file.is_some() { format!("{key}_file") } else { key.to_owned() };
-        self.all.push(Mismatch { differences, fix: Some(fix), ..mismatch(format!("{what}.{key}"), &expected.span) });
+        self.all.push(Mismatch { differences, fix, ..mismatch(format!("{what}.{key}"), &expected.span) });
     }
 
     fn members(&mut self, what: &str, expected: &Value, span: &Range<usize>, found: &Value) {

@@ -12,6 +12,7 @@ def main(url: str) -> None:
         service = client.bind("depotService", port)
         print(service.GetStock(Sku="Öl & <5>", _soapheaders={"Session": {"Id": "007"}}))
         print(service.reserve(Sku="A1"))
+        print(service.Echo(7))
         try:
             service.GetStock(Sku="far too long")
         except Fault as fault:

@@ -72,7 +72,7 @@ impl Connector for Targets {
             let request = target.request(to, message).map_err(|reason| refused(target.secrets.redact_text(&reason)))?;
             Ok((request, target))
         });
-        let (request, target) = match prepared {
+        let ((request, digest), target) = match prepared {
             Ok(prepared) => prepared,
             Err(refusal) => return Box::pin(ready(Err(refusal))),
         };
@@ -85,7 +85,9 @@ impl Connector for Targets {
         Box::pin(async move {
             let Outcome { answer, tokens, .. } =
                 sent.await.unwrap_or_else(|stopped| client::Error::Unknown(stopped.to_string()).into());
-            answer.map(|answer| target.reply(answer, tokens)).map_err(|error| refusal(&to, redacted(error, &target)))
+            answer
+                .map(|answer| target.reply(answer, tokens, digest))
+                .map_err(|error| refusal(&to, redacted(error, &target)))
         })
     }
 

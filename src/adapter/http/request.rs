@@ -28,10 +28,11 @@ impl Target {
         below.map(str::to_owned).ok_or_else(outside)
     }
 
-    /// Returns the signed request for a message.
-    pub(super) fn request(&self, to: &HttpRequest, mut message: Message) -> Result<Request, String> {
+    /// Returns the signed request for a message, and the digest of its password if it has one.
+    pub(super) fn request(&self, to: &HttpRequest, mut message: Message) -> Result<(Request, Option<String>), String> {
         let path = self.below(to)?;
-        if let Some(elements) = to.is_soap.then(|| self.soap.write()).filter(|elements| !elements.is_empty()) {
+        let (elements, digest) = if to.is_soap { self.soap.write() } else { Default::default() };
+        if !elements.is_empty() {
             message.body = soap::add_headers(&message.body, &elements).into();
         }
         let method = to.method.parse().map_err(|_| format!("`{}` is not an HTTP method", to.method))?;
@@ -64,7 +65,7 @@ impl Target {
                 scheme.sign_with_all(&request, id, keys, SystemTime::now()).map_err(|error| error.to_string())?;
             headers.extend(signed);
         }
-        Ok(Request { method, path, headers, body: message.body })
+        Ok((Request { method, path, headers, body: message.body }, digest))
     }
 }
 

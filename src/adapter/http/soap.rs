@@ -33,14 +33,16 @@ pub(crate) struct UsernameToken {
 
 impl SoapHeaders {
     /// Writes the elements for one request. A receiver refuses a nonce that it has seen, so each attempt needs new ones.
-    pub(super) fn write(&self) -> String {
+    /// Also returns the digest of the password, which is a secret as well.
+    pub(super) fn write(&self) -> (String, Option<String>) {
         let security = self.token.as_ref().map(|token| token.write(Uuid::new_v4().as_bytes(), Timestamp::now()));
-        security.unwrap_or_default() + &self.fixed
+        let (security, digest) = security.unwrap_or_default();
+        (security + &self.fixed, digest)
     }
 }
 
 impl UsernameToken {
-    fn write(&self, nonce: &[u8], now: Timestamp) -> String {
+    fn write(&self, nonce: &[u8], now: Timestamp) -> (String, Option<String>) {
         let time = |at: Timestamp| at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
         let created = time(now);
         let (kind, password) = match self.is_digest {
@@ -70,6 +72,6 @@ impl UsernameToken {
                 STANDARD.encode(nonce)
             );
         }
-        out + "</wsse:UsernameToken></wsse:Security>"
+        (out + "</wsse:UsernameToken></wsse:Security>", self.is_digest.then_some(password))
     }
 }

@@ -94,9 +94,10 @@ impl Target {
         self.client.call(request, to.is_repeatable, timeout.saturating_sub(started.elapsed())).await
     }
 
-    /// Converts the answer to a request that carried these OAuth tokens.
-    pub(super) fn reply(&self, answer: Answer, tokens: Vec<String>) -> Message {
-        let ([secrets, certain], is_success) = (self.secrets_with(tokens), answer.status.is_success());
+    /// Converts the answer to a request that carried these OAuth tokens, and this digest of a password.
+    pub(super) fn reply(&self, answer: Answer, tokens: Vec<String>, digest: Option<String>) -> Message {
+        let [secrets, certain] = self.secrets_with(tokens);
+        let (secrets, is_success) = (secrets.with(digest), answer.status.is_success());
         let mut reply = answer::message(answer);
         if !is_success {
             certain.redact(&mut reply, self.answer_bytes);

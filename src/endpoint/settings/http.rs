@@ -47,7 +47,7 @@ pub struct HttpSource {
     /// Takes the document out of a SOAP envelope, and answers with an envelope or a fault. Write `soap: {}` for the
     /// defaults. Several such routes can share a path if they accept different root elements.
     #[serde(default)]
-    pub soap: Option<Spanned<SoapSource>>,
+    pub soap: Option<Box<Spanned<SoapSource>>>,
 }
 
 /// A route as an operation of a SOAP service. It accepts the versions 1.1 and 1.2.

@@ -14,7 +14,7 @@ use trunkline_http::server::{self, Request, Response};
 
 use crate::format::soap::{Body, Envelope, VERSION_MISMATCH, Version};
 use crate::format::xml::ExpandedName;
-use crate::message::{Failure, Field, Limits, Message, Properties, Stage, Text};
+use crate::message::{Failure, Field, Kind, Limits, Message, Properties, Stage, Text};
 use crate::route::body;
 use crate::route::plan::door::{Door, SoapOperation, root_of};
 use crate::route::view::wsdl::{Description, SCHEMA};
@@ -30,12 +30,14 @@ use super::{Door as Entrance, Now, message};
 
 /// The prefix of the message's headers that hold header elements.
 const HEADER_PREFIX: &str = "soap-";
+/// The size of such a header in bytes. It includes the namespace declarations of the envelope.
+const LARGEST_HEADER: usize = 16 << 10;
 /// The content type of a document, and of a description.
 const XML: &str = "text/xml; charset=utf-8";
 
 /// The SOAP routes of one path.
 pub(super) struct Service {
-    path: String,
+    path: Text,
     plans: Vec<Arc<Plan>>,
     /// The callers of any operation; `None` if one is open to anyone.
     callers: Option<Vec<Arc<str>>>,
@@ -48,7 +50,7 @@ impl Service {
         let plans: Vec<Arc<Plan>> = plans.iter().filter(|plan| operation(plan).is_some()).cloned().collect();
         let callers: Option<Vec<_>> = plans.iter().map(|plan| plan.door()?.callers.clone()).collect();
         let callers = callers.map(|lists| lists.concat().into_iter().collect::<BTreeSet<_>>().into_iter().collect());
-        (!plans.is_empty()).then(|| Self { path: path.to_owned(), plans, callers, description: OnceLock::new() })
+        (!plans.is_empty()).then(|| Self { path: path.into(), plans, callers, description: OnceLock::new() })
     }
 
     /// Answers a request to the path.
@@ -77,7 +79,15 @@ impl Service {
                 version = envelope.version;
                 match self.visit(entrance, now, request, (body, envelope)) {
                     Ok(visit) => {
-                        entrance::accept(entrance, now, request, visit, access).await.unwrap_or_else(|refused| *refused)
+                        let has_response = visit.door.soap.as_ref().is_some_and(|soap| soap.response.is_some());
+                        let response = entrance::accept(entrance, now, request, visit, access).await;
+                        match response.unwrap_or_else(|refused| *refused) {
+                            // Clients cannot read an empty body in the place of the element that the WSDL promises.
+                            empty if has_response && empty.status() == StatusCode::NO_CONTENT => {
+                                return response::without_reply(version);
+                            }
+                            response => response,
+                        }
                     }
                     Err(fault) => return *fault,
                 }
@@ -96,7 +106,7 @@ impl Service {
         access: &mut Access,
     ) -> Result<(Bytes, Result<Envelope, Failure>), Refused> {
         let most = entrance::body_limit(entrance, now, first, &request.head)?;
-        let _connection = entrance::share(&entrance.connections, first, 1, "limits.connections", access)?;
+        let _connection = entrance::share(&entrance.connections, &self.path, 1, "limits.connections", access)?;
         let (url, callers) = (entrance::url(entrance, now, &request.head), self.callers.as_deref());
         let mut identified = identify(now, callers, &request.head, &request.peer, &url, None).await;
         let mut body = Bytes::new();
@@ -239,7 +249,10 @@ pub(super) fn unpack(
         let invalid = |violations| body::failure(violations, Stage::Receive);
         let text =
             block.without_soap_attributes(envelope.version, limits).map_err(|violation| invalid(violation.into()))?;
-        contract.read_text(message::text(&name, text.as_bytes())?, limits).map_err(invalid)?;
+        if text.len() > LARGEST_HEADER {
+            return Err(body::refused(Kind::Limit, format!("`{name}` is longer than {LARGEST_HEADER} bytes")));
+        }
+        contract.read_text(&text, limits).map_err(invalid)?;
         if message.headers.insert(Text::from(name.as_str()), Field::text(text)).is_some() {
             return Err(message::repeated(&name));
         }

@@ -100,6 +100,11 @@ pub(super) fn refusal(version: Version, reason: &str) -> Response {
     fault(Code::Sender, version, reason, "")
 }
 
+/// Returns the fault for a request that a route has dropped, for example with `filter`.
+pub(super) fn without_reply(version: Version) -> Response {
+    fault(Code::Receiver, version, "The request was processed without a reply", "")
+}
+
 /// Returns the fault for mandatory header elements that the operation does not know (SOAP 1.2, section 5.4.8).
 pub(super) fn not_understood(version: Version, names: &[&ExpandedName]) -> Response {
     let block = |name: &&ExpandedName| match name.namespace.as_str() {

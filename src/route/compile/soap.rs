@@ -1,10 +1,11 @@
 //! Compiles the SOAP settings of operations and of entrances.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::contract::{Contract, Format};
-use crate::diagnostic::codes;
 use crate::diagnostic::yaml::Spanned;
+use crate::diagnostic::{Diagnostic, codes};
 use crate::endpoint::settings::{HttpSource, Method, Soap, SoapSource, SoapVersion};
 use crate::format::soap::Version;
 use crate::format::xml::{ExpandedName, is_ncname};
@@ -61,7 +62,15 @@ impl Compiler<'_> {
             let message = format!("`{}` is not a name in XML", name.value);
             self.error(codes::VALUE_INVALID, &name.span, message, "use letters, digits, `-`, `_` and `.`");
         }
-        let headers: Vec<_> = soap.headers.iter().map(|reference| Some(self.element(reference)?.0)).collect();
+        let (mut headers, mut names) = (Vec::new(), BTreeSet::new());
+        for reference in &soap.headers {
+            let element = self.element(reference);
+            if let Some((_, root)) = element.as_ref().filter(|(_, root)| !names.insert(root.local.clone())) {
+                let message = format!("two header elements have the name `{}`", root.local);
+                self.error(codes::VALUE_INVALID, &reference.span, message, "a message has only one header for a name");
+            }
+            headers.push(element.map(|(contract, _)| contract));
+        }
         let request = match &route.accepts {
             // The compiler of the route reports a reference that does not resolve.
             Some(reference) => Some(
@@ -84,7 +93,13 @@ impl Compiler<'_> {
         let possible: Vec<_> =
             contract.map_or_else(|| self.flow.known().cloned().collect(), |only| vec![Arc::clone(only)]);
         let checked: Vec<_> = possible.into_iter().filter_map(|contract| self.xml(contract, &at)).collect();
-        checked.first().filter(|first| checked.iter().all(|other| other.reference() == first.reference())).cloned()
+        let only = checked.first().filter(|first| checked.iter().all(|other| other.reference() == first.reference()));
+        if route.accepts.is_some() && only.and_then(|contract| root_of(contract)).is_none() {
+            let message = "the WSDL cannot describe the response, so generated clients ignore it";
+            let found = Diagnostic::warning(codes::CONTRACT_MISMATCH, self.file, at.span, message);
+            self.report(found.hint("name its element, as in `reply: { contract: 'erp#Order' }`"));
+        }
+        only.cloned()
     }
 
     /// Resolves a contract that names one XML element.

@@ -61,10 +61,11 @@ impl Description {
     /// Describes the routes of a path.
     pub(crate) fn new(path: &str, plans: &[Arc<Plan>]) -> Self {
         let operations: Vec<Operation<'_>> = plans.iter().filter_map(|plan| Operation::of(plan)).collect();
-        let last = path.rsplit('/').next().filter(|segment| !segment.starts_with('{')).unwrap_or_default();
+        let last = path.rsplit('/').next().unwrap_or_default().trim_matches(['{', '}']);
         let name: String = last.chars().filter(char::is_ascii_alphanumeric).skip_while(char::is_ascii_digit).collect();
         let name = if name.is_empty() { "Trunkline".to_owned() } else { name };
-        // Some clients drop the last segment of the path if a location has only a query.
+        // Some clients drop the last segment of the path if a location has only a query. The name of a parameter serves as
+        // its value.
         let location = |number: usize| format!("{last}?{SCHEMA}={number}");
         let schemas = publish(&operations, &location);
         let own = escaped(&format!("urn:trunkline:soap:{}", path.trim_matches('/').replace(['{', '}'], "")));
@@ -86,14 +87,16 @@ impl Description {
         );
         out += ">\n  <wsdl:types>\n";
         for (number, schema) in schemas.iter().filter(|(_, schema)| schema.is_direct) {
-            let namespace = if schema.namespace.is_empty() {
-                String::new()
-            } else {
-                format!(" namespace=\"{}\"", escaped(&schema.namespace))
+            // Several clients cannot import a schema without a namespace.
+            let (target, directive) = match schema.namespace.as_str() {
+                "" => (String::new(), "include".to_owned()),
+                uri => {
+                    (format!(" targetNamespace=\"{own}:{number}\""), format!("import namespace=\"{}\"", escaped(uri)))
+                }
             };
+            let location = escaped(&location(*number));
             out += &format!(
-                "    <xs:schema targetNamespace=\"{own}:{number}\">\n      <xs:import{namespace} schemaLocation=\"{}\"/>\n    </xs:schema>\n",
-                location(*number)
+                "    <xs:schema{target}>\n      <xs:{directive} schemaLocation=\"{location}\"/>\n    </xs:schema>\n"
             );
         }
         out += "  </wsdl:types>\n";

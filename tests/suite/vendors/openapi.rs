@@ -11,7 +11,11 @@ paths:
         content:
           application/json:
             schema: { type: array, items: { $ref: '#/components/schemas/Order' } }
+  /orders/{id}:
+    get: { responses: { 404: { $ref: '#/components/responses/Gone' } } }
 components:
+  responses:
+    Gone: { content: { text/plain: { schema: { type: string } } } }
   schemas:
     Order:
       type: object
@@ -44,7 +48,7 @@ fn keywords_of_version_3_0_apply() {
     assert_eq!(findings(&registry(&[("shop.yaml", SHOP)])), [""; 0]);
     assert_eq!(in_order(r#""total": 1, "state": null, "payment": null"#), [""; 0]);
     assert_eq!(in_order(r#""total": 1, "state": "no""#), [""; 0]);
-    assert_eq!(in_order(r#""total": 0"#), ["/total minimum"]);
+    assert_eq!(in_order(r#""total": 0"#), ["/total exclusiveMinimum"]);
     assert_eq!(in_order(r#""total": null"#), ["/total type"]);
     assert_eq!(in_order(r#""id": "7""#), [" required"]);
 }
@@ -113,4 +117,53 @@ components:
     assert_eq!(findings(&contracts), ["TL206 shop.yaml required", "TL205 shop.yaml '#/components/schemas/Gone'"]);
     assert_eq!(violations(&contracts, "shop#/components/schemas/Good", r#"{"id": 7}"#), ["/id type"]);
     assert!(contracts.resolve("shop#/components/schemas/Broken").is_err());
+}
+
+/// Returns the violations of a document under the schema `A` of a file with these schemas.
+fn in_a(schemas: &str, document: &str) -> Vec<String> {
+    let schemas = schemas.replace("ref ", "$ref: ").replace('@', "x.yaml#/components/schemas/");
+    let file = format!("openapi: 3.1.0\ncomponents: {{ schemas: {{ {schemas} }} }}");
+    violations(&registry(&[("x.yaml", &file)]), "x#/components/schemas/A", document)
+}
+
+#[test]
+fn pointer_leads_through_a_shared_response() {
+    let reference = "shop#/paths/~1orders~1%7Bid%7D/get/responses/404/content/text~1plain/schema";
+    assert_eq!(violations(&registry(&[("shop.yaml", SHOP)]), reference, "7"), [" type"]);
+}
+
+#[test]
+fn definition_inside_a_schema_is_a_contract() {
+    let file = "openapi: 3.1.0\ncomponents: { schemas: { A: { $defs: { id: { type: string } } } } }";
+    assert_eq!(violations(&registry(&[("x.yaml", file)]), "x#/components/schemas/A/$defs/id", "7"), [" type"]);
+}
+
+#[test]
+fn inherited_read_only_member_is_optional() {
+    let schemas = "A: { allOf: [ref @B, required: [id, name]] }, B: { properties: { id: { readOnly: true } } }";
+    assert_eq!(in_a(schemas, r#"{"name": 1}"#), [""; 0]);
+}
+
+#[test]
+fn recursive_discriminator_validates_each_level_once() {
+    let schemas = "A: { properties: { c: { ref @A } }, oneOf: [ref @K], discriminator: { propertyName: t } }, \
+                   K: { allOf: [ref @A, properties: { v: { type: integer } }] }";
+    let document = format!(r#"{}{{"t": "K", "v": "x"}}{}"#, r#"{"t": "K", "c": "#.repeat(40), "}".repeat(40));
+    assert_eq!(in_a(schemas, &document), [format!("{}/v type", "/c".repeat(40))]);
+}
+
+#[test]
+fn discriminator_keeps_the_rules_of_its_schema() {
+    let schemas = "A: { required: [name], discriminator: { propertyName: t, mapping: { cat: Cat } } }, Cat: {}";
+    assert_eq!(in_a(schemas, r#"{"t": "cat"}"#), [" required"]);
+}
+
+#[test]
+fn discriminator_allows_alternatives_that_are_no_objects() {
+    let schemas = "A: { oneOf: [ref @B, ref @C, type: 'null'], discriminator: { propertyName: t } }, \
+                   B: { type: object }, C: { type: [object, string] }";
+    for document in [r#"{"t": "B"}"#, "null", r#""text""#] {
+        assert_eq!(in_a(schemas, document), [""; 0], "{document}");
+    }
+    assert_eq!(in_a(schemas, "7"), [" oneOf"]);
 }

@@ -48,3 +48,12 @@ fn commands_read_the_files_of_vendors() {
         assert!(out.code == 0 && out.stdout.contains(said), "{command}: {out:?}");
     }
 }
+
+#[test]
+fn unused_broken_wsdl_is_a_warning() {
+    let folder = tempfile::tempdir().expect("a folder");
+    std::fs::create_dir(folder.path().join("schemas")).expect("is created");
+    std::fs::write(folder.path().join("schemas/old.wsdl"), "<definitions>").expect("is written");
+    let out = trunkline().folder(folder.path()).arg("check").run();
+    assert!(out.code == 0 && out.stderr.contains("warning[TL203]"), "{out:?}");
+}

@@ -98,3 +98,10 @@ fn rpc_encoded_is_refused_by_name() {
     let found = registry(&[("erp.wsdl", &rpc("encoded"))]).check();
     assert!(found.len() == 1 && found[0].message.contains("rpc/encoded"), "{found:?}");
 }
+
+#[test]
+fn element_with_the_name_of_an_rpc_operation_stays() {
+    let schema = r#"<w:types><schema targetNamespace="urn:rpc"><element name="count" type="int"/></schema>"#;
+    let contracts = registry(&[("erp.wsdl", &rpc("literal").replace("<w:types>", schema))]);
+    assert_eq!(converted(&contracts, "erp#count", r#"<count xmlns="urn:rpc">4</count>"#), r#"{"count":4}"#);
+}

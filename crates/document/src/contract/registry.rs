@@ -138,6 +138,8 @@ impl Registry {
     }
 
     fn json(&self, reference: &str, path: &str, at: &str) -> Result<JsonSchema, ResolveError> {
+        let description = self.sources().source(path).and_then(|source| source.description.as_ref());
+        let at = &description.map_or_else(|| at.to_owned(), |description| description.followed(at));
         let source = self.source(reference, path, at)?;
         root::pointer(source, path, at)?;
         let compiled = self.validators.compile(self.sources(), (path, source), at);

@@ -50,6 +50,9 @@ fn no_element(schema: &Schema, root: &str) -> ResolveError {
                 format!("the operation `{root}` of `{}` is rpc/encoded, which is not supported", schema.path());
             ResolveError::new(codes::CONTRACT_UNSUPPORTED, message).hint(super::xsd::ENCODED_HINT)
         }
+        (Some(operation), _) if operation.elements.iter().any(|name| name.local == root) => {
+            error.hint("a message of the WSDL names this element, but no schema declares it")
+        }
         (Some(operation), _) if !operation.elements.is_empty() => {
             let elements: Vec<String> = operation.elements.iter().map(|name| format!("`{}`", name.local)).collect();
             error.hint(format!("name an element: the messages of this operation are {}", elements.join(" and ")))

@@ -77,7 +77,9 @@ pub fn parts<'b>(content_type: &str, body: &'b [u8], most: usize) -> Result<Vec<
         let line_break = [&b"\r\n"[..], b"\n"]
             .into_iter()
             .find(|end| after.get(padding..).is_some_and(|rest| rest.starts_with(end)));
-        let is_last = after.starts_with(b"--");
+        let is_last = after
+            .strip_prefix(b"--")
+            .is_some_and(|rest| rest.iter().take_while(|byte| **byte != b'\n').all(u8::is_ascii_whitespace));
         if !(before.is_empty() || before.ends_with(b"\n")) || (line_break.is_none() && !is_last) {
             continue;
         }
@@ -142,6 +144,7 @@ mod tests {
                     Content-Transfer-Encoding:\r\n BASE64\r\n\r\nb2\r\nFr\r\n--b--\r\nepilogue";
         assert_eq!(contents(body).unwrap(), [" x\r\n--bb\r\n--b x\r\n", "", "oak"]);
         assert_eq!(contents("--b\nA: 1\n\nx\r\n--b--").unwrap(), ["x\r"]);
+        assert_eq!(contents("--b\n\n--b--x\n--b-- ").unwrap(), ["--b--x"]);
         assert_eq!(contents("--b--\r\n").unwrap(), [""; 0]);
     }
 

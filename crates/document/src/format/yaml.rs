@@ -1,9 +1,10 @@
 //! Reads a YAML 1.2 document as a JSON value, with exact numbers and the position of each value.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::ops::Range;
 
-use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, Span};
+use serde_saphyr::granit_parser::{ErrorKind, Event, Parser, ScalarStyle};
 
 use crate::message::{Limits, Members, Number, Text, Value};
 
@@ -11,6 +12,13 @@ use super::json::pointer;
 
 /// The key that merges other maps into a map.
 const MERGE: &str = "<<";
+
+/// The bytes of a scalar that count as one node.
+const BYTES_PER_NODE: usize = 16;
+/// The spaces that are added to a line with too little indentation.
+const INDENT: usize = 256;
+/// The maximum number of such lines. Each costs a pass over the file.
+const MOST_INDENTED: usize = 200;
 
 /// The reason why a text is no document, and its byte offset.
 pub(crate) type Refusal = (usize, String);
@@ -53,10 +61,6 @@ struct Extent {
     depth: usize,
 }
 
-impl Extent {
-    const SCALAR: Self = Self { nodes: 1, depth: 0 };
-}
-
 /// A map or list whose end has not been read.
 struct Open {
     is_map: bool,
@@ -68,12 +72,38 @@ struct Open {
 
 /// Reads a text with one document. The limits of nodes and depth apply after aliases are expanded.
 pub(crate) fn read(text: &str, limits: &Limits) -> Result<(Value, Places), Refusal> {
+    let (mut text, mut indented) = (Cow::Borrowed(text), Vec::new());
+    loop {
+        let original = |at: usize| at.saturating_sub(INDENT * indented.partition_point(|line| *line < at));
+        let read = read_strictly(&text, &original, limits);
+        match read.is_err().then(|| shallow_line(&text)).flatten().filter(|_| indented.len() < MOST_INDENTED) {
+            Some(line) => {
+                text.to_mut().insert_str(line, &" ".repeat(INDENT));
+                indented.push(line);
+            }
+            None => return read,
+        }
+    }
+}
+
+/// Returns the start of the first line in a quoted text that has tabs or too few spaces as its indentation. Common
+/// parsers allow that. The indentation is not part of the text, so more of it changes no value.
+fn shallow_line(text: &str) -> Option<usize> {
+    let error = Parser::new_from_str(text).find_map(Result::err)?;
+    let before = text.get(..error.marker().byte_offset()?)?;
+    let is_shallow = matches!(error.kind(), ErrorKind::TabInIndentation | ErrorKind::InvalidQuotedScalarIndent);
+    before.rfind('\n').filter(|_| is_shallow).map(|line_break| line_break + 1)
+}
+
+/// `original` returns the offset in the file for an offset in the text.
+fn read_strictly(text: &str, original: &dyn Fn(usize) -> usize, limits: &Limits) -> Result<(Value, Places), Refusal> {
     let mut anchors: HashMap<usize, (Value, Extent)> = HashMap::new();
     let mut open: Vec<Open> = Vec::new();
     let mut document: Option<Node> = None;
     for event in Parser::new_from_str(text) {
-        let (event, span) = event.map_err(|error| (error.marker().byte_offset().unwrap_or(0), error.info()))?;
-        let at = bytes_of(&span);
+        let (event, span) =
+            event.map_err(|error| (original(error.marker().byte_offset().unwrap_or(0)), error.info()))?;
+        let at = span.byte_range().map_or(0..0, |bytes| original(bytes.start)..original(bytes.end));
         let leaf = |value, extent| Node {
             value,
             places: Places { key: at.clone(), value: at.clone(), inside: Vec::new() },
@@ -93,7 +123,8 @@ pub(crate) fn read(text: &str, limits: &Limits) -> Result<(Value, Places), Refus
             Event::Scalar(text, style, anchor, tag) => {
                 let is_key = open.last().is_some_and(|parent| parent.is_map && parent.nodes.len().is_multiple_of(2));
                 let is_text = style != ScalarStyle::Plain || tag.is_some_and(|tag| tag.is_yaml_core_schema_tag("str"));
-                (leaf(if is_key || is_text { Value::from(&*text) } else { scalar(&text) }, Extent::SCALAR), anchor)
+                let extent = Extent { nodes: 1 + text.len() / BYTES_PER_NODE, depth: 0 };
+                (leaf(if is_key || is_text { Value::from(&*text) } else { scalar(&text) }, extent), anchor)
             }
             Event::Alias(anchor) => match anchors.get(&anchor) {
                 Some((value, extent)) => (leaf(value.clone(), *extent), 0),
@@ -173,15 +204,23 @@ fn scalar(text: &str) -> Value {
         "" | "~" | "null" | "Null" | "NULL" => Value::Null,
         "true" | "True" | "TRUE" => Value::Bool(true),
         "false" | "False" | "FALSE" => Value::Bool(false),
-        _ => {
-            let completed = || Number::parse(&format!("0.{}", text.strip_prefix('.')?));
-            Number::parse(text).or_else(completed).map_or_else(|| Value::from(text), Value::Number)
-        }
+        _ => number(text).map_or_else(|| Value::from(text), Value::Number),
     }
 }
 
-fn bytes_of(span: &Span) -> Range<usize> {
-    span.byte_range().unwrap_or_default()
+fn number(text: &str) -> Option<Number> {
+    if let Some((radix, digits)) =
+        [(16, "0x"), (8, "0o")].iter().find_map(|(radix, mark)| Some((radix, text.strip_prefix(mark)?)))
+    {
+        return Number::parse(&u64::from_str_radix(digits, *radix).ok()?.to_string());
+    }
+    let (sign, digits) =
+        text.strip_prefix('-').map_or(("", text.strip_prefix('+').unwrap_or(text)), |digits| ("-", digits));
+    let zero = if digits.starts_with('.') && digits.len() > 1 { "0" } else { "" };
+    Number::parse(&format!(
+        "{sign}{zero}{}",
+        digits.strip_suffix('.').filter(|whole| !whole.contains('.')).unwrap_or(digits)
+    ))
 }
 
 #[cfg(test)]
@@ -199,6 +238,18 @@ mod tests {
         let expected =
             r#"{"200":1.10,"a":"no","b":"007","c":"1","d":null,"e":"2","f":0.5,"g":"2031-04-09","h":true,"i":"="}"#;
         assert_eq!(json(text).as_deref(), Ok(expected));
+    }
+
+    #[test]
+    fn numbers_have_more_notations_than_in_json() {
+        assert_eq!(json("[+5, -.5, 1., 0x10, 0o7, ., 0x, 1.2.]").as_deref(), Ok(r#"[5,-0.5,1,16,7,".","0x","1.2."]"#));
+    }
+
+    #[test]
+    fn quoted_text_needs_no_indentation() {
+        let text = "a:\n  b:\n    c: \"x\n\t\ty\n z\"\n    d: end\n";
+        assert_eq!(json(text).as_deref(), Ok(r#"{"a":{"b":{"c":"x y z","d":"end"}}}"#));
+        assert_eq!(&text[read(text, &Limits::default()).unwrap().1.at("/a/b/d").value.clone()], "end");
     }
 
     #[test]
@@ -220,6 +271,8 @@ mod tests {
         let levels = (1..40).map(|level| format!("l{level}: &l{level} [*l{0}, *l{0}]\n", level - 1));
         let bomb = format!("l0: &l0 x\n{}", levels.collect::<String>());
         assert!(json(&bomb).unwrap_err().1.contains("more than 1000000 values"));
+        let long = format!("a: &a {}\nb: [{}]", "x".repeat(100_000), "*a,".repeat(1000));
+        assert!(json(&long).unwrap_err().1.contains("more than 1000000 values"));
         assert_eq!(json("a: 1\na: 2"), Err((5, "duplicate key `a`".to_owned())));
         for text in ["&a [*a]", "a: 1\n---\nb: 2", "[a]: 1", "a: [", &"[".repeat(1000)] {
             assert!(json(text).is_err(), "{text}");

@@ -59,8 +59,11 @@ impl Operation {
             Body::Document(document) => Ok(with_body(answer, document.text, "text/xml")),
             ref content @ Body::Fault(ref report) => {
                 // A fault of the service itself often has the text of an exception.
-                let (class, words) =
-                    if report.is_of_sender() { (Class::Permanent, &*report.reason) } else { (self.transient(), "") };
+                let (class, words) = match (report.is_of_login(), report.is_of_sender()) {
+                    (true, _) => (Class::Permanent, ""),
+                    (false, true) => (Class::Permanent, &*report.reason),
+                    (false, false) => (self.transient(), ""),
+                };
                 let reason = format!("{SOAP_FAULT}: {}", shorten(&report.reason, LONGEST));
                 Err(Failure { fault: fault(content), ..reported(class, reason, words) })
             }

@@ -43,11 +43,14 @@ impl Drop for Server {
 #[tokio::test(flavor = "multi_thread")]
 async fn zeep_calls_routes_through_their_wsdl() {
     let mut client = Command::new(installed().join("python/bin/python"));
-    let bus = start("", &SERVICE).await;
+    let plain =
+        r#"<x:schema xmlns:x="http://www.w3.org/2001/XMLSchema"><x:element name="Echo" type="x:int"/></x:schema>"#;
+    let echo = "from: { http: { path: /depot, callers: anyone, soap: {} } }\naccepts: plain\nreply: {}";
+    let bus = start("", &[SERVICE[0], SERVICE[1], ("schemas/plain.xsd", plain), ("routes/echo.yaml", echo)]).await;
     client.arg(root().join("tests/peers/depot_client.py")).arg(format!("http://{}/depot", bus.address));
     let output = client.output().expect("the client runs");
     let [printed, errors] = [&output.stdout, &output.stderr].map(|text| String::from_utf8_lossy(text));
-    assert_eq!(printed, "8\nNone\nsoap:Client\n8\nNone\nsoap:Sender\n", "{errors}");
+    assert_eq!(printed, "8\nNone\n7\nsoap:Client\n8\nNone\n7\nsoap:Sender\n", "{errors}");
     assert!(header(&bus.next("out").await, "soap-Session").contains("Id>007</"));
     assert!(String::from_utf8_lossy(&bus.next("participant").await.body).contains("Sku>A1</"));
 }

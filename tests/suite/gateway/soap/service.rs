@@ -2,9 +2,11 @@
 
 use reqwest::Method;
 
+use crate::daemon::project;
 use crate::gateway::bus::{Answer, Gateway};
+use crate::program::trunkline;
 
-use super::{SERVICE, start};
+use super::{DEPOT, SERVICE, start};
 
 const V11: &str = "http://schemas.xmlsoap.org/soap/envelope/";
 const V12: &str = "http://www.w3.org/2003/05/soap-envelope";
@@ -81,5 +83,51 @@ async fn private_listener_serves_no_wsdl() {
     bus.reload(&[("trunkline.yaml", "http: { listeners: { main: { listen: 127.0.0.1:0, openapi: false } } }")]).await;
     for query in ["wsdl", "xsd=1"] {
         assert_eq!(bus.request(Method::GET, &format!("/depot?{query}"), &[], "").await.status, 405, "{query}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn filtered_request_gets_a_fault() {
+    let route =
+        SERVICE[0].1.replace("to: { amqp: { routing_key: out } }", "filter: { when: '.GetStock.Sku != \"A1\"' }");
+    let answer = post(&start("", &[(SERVICE[0].0, &route)]).await, &envelope(V11, "", GET)).await;
+    assert!(answer.status == 500 && answer.body.contains("processed without a reply"), "{answer:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn slow_operation_blocks_no_other() {
+    let slow = SERVICE[0].1.replace(
+        "to: { amqp: { routing_key: out } }",
+        "call: { amqp: { routing_key: out }, accepts: 'depot#GetStock' }",
+    );
+    let settings = "http: { listeners: { main: { listen: 127.0.0.1:0, limits: { connections: 10 } } } }";
+    let bus = start("", &[("trunkline.yaml", settings), ("routes/a.yaml", &slow), SERVICE[1]]).await;
+    let request = envelope(V11, "", GET);
+    let other = async {
+        crate::runtime::take(&mut *bus.source("out").await, 8).await;
+        post(&bus, &request.replace("GetStock", "Reserve")).await.status
+    };
+    tokio::select! {
+        answers = futures_util::future::join_all((0..8).map(|_| post(&bus, &request))) => panic!("{answers:?}"),
+        status = other => assert_eq!(status, 202),
+    }
+}
+
+#[test]
+fn mistakes_in_operations_are_reported() {
+    for (soap, rest, said) in [
+        ("{}", "steps: [call: { amqp: { routing_key: x }, timeout: 1s }]\nreply: {}", "cannot describe the response"),
+        ("{ headers: ['depot#Session', 'depot#Session'] }", "reply: {}", "two header elements have the name"),
+        ("{ operation: 'get stock' }", "reply: {}", "not a name in XML"),
+    ] {
+        let route =
+            format!("from: {{ http: {{ path: /s, callers: anyone, soap: {soap} }} }}\naccepts: depot#GetStock\n{rest}");
+        let (_folder, path) = project(&[("r", &route)]);
+        std::fs::create_dir_all(path.join("schemas")).expect("is created");
+        std::fs::write(path.join("schemas/depot.wsdl"), DEPOT).expect("is written");
+        std::fs::write(path.join("trunkline.yaml"), "http: { listeners: { main: { listen: 127.0.0.1:0 } } }")
+            .expect("is written");
+        let output = trunkline().arg("check").folder(&path).run();
+        assert!(output.stderr.contains(said), "{output:?}");
     }
 }

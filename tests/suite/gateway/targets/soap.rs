@@ -105,17 +105,30 @@ async fn catch_reads_the_fault() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn secrets_of_the_header_are_removed_from_a_fault() {
-    let target = Participant::start(|seen| {
-        let echo = format!("<![CDATA[{}]]>", seen.body);
-        Some((500, Vec::new(), envelope(&BLOCKED.replace("E4711", &echo).replace("Application error", &echo))))
-    })
-    .await;
-    let login = "soap: { username_token: { user: bus, password: open&sesame } }";
-    let bus = start_with(&settings(&target.url, login), CALL).await;
-    post(&bus, "<a/>").await;
-    let letter = format!("{:?}", bus.next("r.dlq").await);
-    assert!(target.seen("/x")[0].body.contains(">open&amp;sesame<"));
-    assert!(letter.contains("***") && !letter.contains("sesame"), "{letter}");
+    for is_digest in [false, true] {
+        let target = Participant::start(|seen| {
+            let echo =
+                seen.body.split("#Password").nth(1).expect("has a password").replace('&', "&amp;").replace('<', "&lt;");
+            Some((500, Vec::new(), envelope(&BLOCKED.replace("E4711", &echo).replace("Application error", &echo))))
+        })
+        .await;
+        let login = format!("soap: {{ username_token: {{ user: bus, password: open&sesame, digest: {is_digest} }} }}");
+        let bus = start_with(&settings(&target.url, &login), CALL).await;
+        post(&bus, "<a/>").await;
+        let letter = bus.next("r.dlq").await;
+        assert_eq!(target.seen("/x")[0].body.contains(">open&amp;sesame<"), !is_digest);
+        for name in ["trunkline-failure-reason", "trunkline-failure-detail"] {
+            assert!(header(&letter, name).contains("\">***"), "{letter:?}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn refused_login_is_not_repeated() {
+    let refused = envelope(&BLOCKED.replace("s:Server.Blocked", "wsse:FailedAuthentication"));
+    let target = Participant::start(move |_| Some((500, Vec::new(), refused.clone()))).await;
+    let bus = start(&target.url, &CALL.replace("soap:", "repeatable: true, soap:")).await;
+    assert_eq!((post(&bus, "<a/>").await.status, target.seen("/x").len()), (502, 1));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -80,11 +80,8 @@ pub(crate) fn diagnose(sources: &Sources, path: &str, at: &str) -> Vec<Diagnosti
     let mut next = vec![Location { path: path.into(), at: at.to_owned() }];
     while let Some(Location { path, at }) = next.pop() {
         match sources.get(&path) {
-            Some(Ok(Source { description: Some(description), .. })) => {
-                if seen.insert((Arc::clone(&path), at.clone())) {
-                    description.follow(&at, &mut found, &mut next);
-                }
-            }
+            Some(Ok(Source { description: Some(_), .. })) if !seen.insert((Arc::clone(&path), at.clone())) => {}
+            Some(Ok(Source { description: Some(description), .. })) => description.follow(&at, &mut found, &mut next),
             _ if !seen.insert((Arc::clone(&path), String::new())) => {}
             Some(Ok(source)) => {
                 let findings = source.findings.get_or_init(|| lint(sources, &path, source));

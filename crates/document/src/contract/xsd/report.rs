@@ -313,6 +313,12 @@ pub(crate) fn wrong_root(tree: &Tree, wanted: Root<'_>) -> Option<Found> {
             namespace_words(name),
             namespace_words(candidate)
         ),
+        None if name.local == "Envelope" && name.namespace.contains("soap") => {
+            format!(
+                "the document is a SOAP envelope; expected only the element of its body, {}",
+                list(&locals(candidates))
+            )
+        }
         None => {
             format!("the root element is `{}`; expected {}", name.local, list(&locals(candidates)))
         }

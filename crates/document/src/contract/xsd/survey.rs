@@ -47,6 +47,8 @@ pub(super) struct Unit {
     pub(super) uses: BTreeMap<Text, BTreeSet<Text>>,
     /// The names of its global components.
     pub(super) defines: BTreeSet<Text>,
+    /// The names of its global elements.
+    pub(super) elements: BTreeSet<Text>,
     /// The changes that make the text a document of its own.
     pub(super) edits: Vec<Edit>,
     /// The changes that describe the content of a .NET DataSet.
@@ -97,7 +99,7 @@ impl Survey {
                 let message = if is_later { "WSDL 2.0 is not supported" } else { "the file is not a WSDL" };
                 let span = root.map_or(0..0, |root| root.start.start..root.name_end());
                 let found = Diagnostic::error(codes::CONTRACT_UNSUPPORTED, file, span, message);
-                Some(found.hint("save the WSDL 1.1 of the service, whose root element is `definitions`"))
+                Some(found.hint(format!("the root element of a WSDL 1.1 is `definitions`, in the namespace `{WSDL}`")))
             }
         };
         let types = markup.children(0).filter(|(_, tag)| tag.is(WSDL, "types") && error.is_none());
@@ -125,6 +127,7 @@ impl Unit {
         };
         for (_, tag) in markup.children(at).filter(|(_, tag)| tag.name.namespace == XS) {
             let location = Link::of(tag, "schemaLocation");
+            unit.elements.extend(tag.value("name").filter(|_| tag.name.local == "element"));
             match tag.name.local.as_str() {
                 "import" => unit
                     .directives

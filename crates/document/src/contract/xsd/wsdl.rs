@@ -184,6 +184,11 @@ impl<'c> Service<'c> {
             };
             operation.elements.extend(element.filter(|element| !operation.elements.contains(element)));
         }
+        // A schema cannot have two elements with one name, so the vendor's element wins.
+        let units = || files.iter().flat_map(|file| &file.survey.units);
+        service.wrappers.retain(|name, _| {
+            !units().any(|unit| unit.namespace == name.namespace && unit.elements.contains(&name.local))
+        });
         service.refusal = service.refusal.filter(|_| !is_literal);
         service
     }

@@ -42,6 +42,12 @@ impl Report {
     pub fn is_of_sender(&self) -> bool {
         matches!(self.code.split('.').next(), Some("Client" | "Sender" | "MustUnderstand" | "VersionMismatch"))
     }
+
+    /// Returns whether WS-Security has refused the login. Retries could lock the account.
+    pub fn is_of_login(&self) -> bool {
+        const CODES: [&str; 4] = ["FailedAuthentication", "FailedCheck", "InvalidSecurity", "InvalidSecurityToken"];
+        self.code.split('.').any(|code| CODES.contains(&code))
+    }
 }
 
 /// The recursion is no deeper than the document.

@@ -25,12 +25,16 @@ pub(super) struct Choice {
     keyword: Option<&'static str>,
     /// Each schema with the values that select it.
     branches: Vec<(Location, Vec<Value>)>,
+    /// Whether every choice extends the schema, and so has its rules.
+    is_family: bool,
+    /// Whether an alternative allows other values than objects. No member can select it.
+    has_others: bool,
 }
 
 impl Choice {
-    /// Returns whether the choice takes the place of a keyword.
-    pub(super) fn replaces(&self, keyword: &str) -> bool {
-        self.keyword == Some(keyword)
+    /// Returns whether the choice takes the place of a keyword. `is_base` is true for the copy without the choice.
+    pub(super) fn replaces(&self, keyword: &str, is_base: bool) -> bool {
+        self.keyword == Some(keyword) && (is_base || !self.has_others)
     }
 }
 
@@ -79,7 +83,13 @@ impl Families {
             }
             None => self.descendants.get(place).cloned().unwrap_or_default(),
         };
+        let mut has_others = false;
         for candidate in candidates {
+            let types = types(sources, &candidate);
+            has_others |= keyword.is_some() && types.iter().any(|name| *name != "object");
+            if !types.is_empty() && !types.contains(&"object") {
+                continue;
+            }
             if branches.iter().all(|(known, _)| *known != candidate) {
                 let (_, own) = sources.schema(&candidate)?;
                 let mut values = allowed(sources, &candidate, &property);
@@ -100,14 +110,16 @@ impl Families {
         all.sort_unstable();
         let is_clear = all.windows(2).all(|pair| pair.first() != pair.last());
         let is_complete = !branches.is_empty() && branches.iter().all(|(_, values)| !values.is_empty());
-        (is_clear && is_complete).then_some(Choice { property, keyword, branches })
+        let extends = |branch: &Location| parts(sources, branch, true).iter().any(|(part, _)| part == place);
+        let is_family = !has_others && branches.iter().all(|(branch, _)| extends(branch));
+        (is_clear && is_complete).then_some(Choice { property, keyword, branches, is_family, has_others })
     }
 }
 
 impl Translator<'_> {
     /// Adds a choice to the translation of its schema.
     pub(super) fn choose(&mut self, choice: Choice, mut schema: Members, place: &Location) -> Members {
-        let Choice { property, keyword, branches } = choice;
+        let Choice { property, keyword, branches, is_family, .. } = choice;
         let mut alternative = |(target, values): (Location, Vec<Value>)| {
             let is_base = target == *place;
             object([
@@ -119,8 +131,13 @@ impl Translator<'_> {
         let mut choice = Members::default();
         choice.insert(Text::borrowed("anyOf"), branches.into_iter().map(&mut alternative).collect());
         choice.insert(Text::borrowed("discriminator"), object([("propertyName", Value::String(property))]));
-        if keyword.is_none() {
-            // Each choice extends the schema, so the rules of the schema would apply twice.
+        if let Some((keyword, written)) = keyword.and_then(|keyword| Some((keyword, schema.remove(keyword)?))) {
+            let is_object = object([("type", Value::from("object"))]);
+            let parts = [("if", is_object), ("then", Value::object(choice)), ("else", object([(keyword, written)]))];
+            choice = parts.into_iter().map(|(key, part)| (Text::borrowed(key), part)).collect();
+        }
+        if is_family {
+            // Otherwise the rules of the schema would apply twice, at each level of a recursive document.
             let kept = ["description", "title", "type"].into_iter();
             choice.extend(kept.filter_map(|key| Some((Text::borrowed(key), schema.remove(key)?))));
             return choice;
@@ -174,6 +191,12 @@ pub(super) fn member<'s>(sources: &'s Sources, place: &Location, name: &str, inh
 fn allowed(sources: &Sources, place: &Location, name: &str) -> Vec<Value> {
     let listed = |one: &Value| items(one, "enum").iter().chain(one.get("const")).cloned().collect::<Vec<_>>();
     member(sources, place, name, false).into_iter().map(listed).find(|values| !values.is_empty()).unwrap_or_default()
+}
+
+/// Returns the types that a schema names.
+fn types<'s>(sources: &'s Sources, place: &Location) -> Vec<&'s str> {
+    let named = |(_, part): (_, &'s Value)| items(part, "type").iter().chain(part.get("type"));
+    parts(sources, place, true).into_iter().flat_map(named).filter_map(Value::as_str).collect()
 }
 
 /// Returns the name of a named schema.

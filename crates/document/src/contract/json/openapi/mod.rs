@@ -12,6 +12,7 @@ use std::sync::Arc;
 use crate::contract::place::{SCHEME, to_location};
 use crate::diagnostic::{Diagnostic, codes};
 use crate::format::json::pointer;
+use crate::format::percent::decoded;
 use crate::message::{Members, Text, Value};
 
 use super::source::{Source, below};
@@ -21,6 +22,9 @@ pub(super) use discriminator::select_by_condition;
 
 /// The places of named schemas, in versions 3 and 2.
 pub(super) const NAMED: [&str; 2] = ["/components/schemas", "/definitions"];
+
+/// The maximum number of references on the way to a schema.
+const MOST_ALIASES: usize = 8;
 
 /// Returns whether a document is an OpenAPI description.
 pub(super) fn is_openapi(document: &Value) -> bool {
@@ -42,15 +46,19 @@ fn version(document: &Value) -> Option<(&'static str, Text)> {
     })
 }
 
-/// Returns the pointers of the outermost schemas: the named ones, and those of bodies, parameters and headers.
+/// Returns the pointers of the outermost schemas: the named ones, those of bodies, parameters and headers, and the
+/// `$defs` of all these.
 pub(super) fn schemas(document: &Value) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut found = Description::default();
     find_schemas(document, &mut String::new(), &mut found);
-    found
+    found.outermost
 }
 
-/// The recursion is no deeper than the file.
-fn find_schemas(value: &Value, at: &mut String, found: &mut Vec<String>) {
+/// Collects the outermost schemas and the aliases. The recursion is no deeper than the file.
+fn find_schemas(value: &Value, at: &mut String, found: &mut Description) {
+    if let Some(target) = value.get("$ref").and_then(|reference| reference.as_str()?.strip_prefix('#')) {
+        found.aliases.push((at.clone(), decoded(target)));
+    }
     let holds_schemas = NAMED.contains(&at.as_str());
     // In these objects, the keys are names and not fields.
     let holds_names = ["/headers", "/parameters", "/requestBodies", "/responses"].iter().any(|end| at.ends_with(end));
@@ -59,7 +67,10 @@ fn find_schemas(value: &Value, at: &mut String, found: &mut Vec<String>) {
         pointer::push(at, key);
         match inner {
             Value::Object(_) | Value::Bool(_) if holds_schemas || (key == "schema" && !holds_names) => {
-                found.push(at.clone())
+                found.outermost.push(at.clone());
+                if let Some(Value::Object(inner)) = inner.get("$defs") {
+                    found.outermost.extend(inner.keys().map(|name| below(&format!("{at}/$defs"), name)));
+                }
             }
             _ if !holds_names && ["example", "examples"].contains(&key) => {}
             _ if !holds_names && key.starts_with("x-") && key != "x-webhooks" => {}
@@ -80,6 +91,8 @@ pub(crate) struct Description {
     entries: Vec<Entry>,
     /// The pointers of the outermost schemas. They are the first entries.
     outermost: Vec<String>,
+    /// The pointers of references outside of schemas, such as a shared response, with their targets.
+    aliases: Vec<(String, String)>,
     /// The rules that have no effect, because they have a mistake.
     warnings: Vec<Diagnostic>,
     /// The error that makes the whole file unusable.
@@ -110,6 +123,17 @@ impl Description {
     /// Returns whether a pointer is that of a schema, or of something inside a schema.
     pub(crate) fn contains(&self, at: &str) -> bool {
         self.entry(at).is_some()
+    }
+
+    /// Returns the pointer of the schema that a user means: without percent-encoding, and through shared responses.
+    pub(crate) fn followed(&self, at: &str) -> String {
+        let plain = decoded(at);
+        let through = |at: &String| {
+            let rest = |alias: &String| at.strip_prefix(alias.as_str()).filter(|rest| rest.starts_with('/'));
+            self.aliases.iter().find_map(|(alias, target)| Some(format!("{target}{}", rest(alias)?)))
+        };
+        let mut all = std::iter::successors(Some(plain), through).take(MOST_ALIASES);
+        all.find(|at| self.contains(at)).unwrap_or_else(|| at.to_owned())
     }
 
     /// Returns the errors and warnings of all schemas.
@@ -148,9 +172,9 @@ impl Description {
         }
     }
 
-    /// Returns the number of the entry that contains a pointer, and the rest of the pointer.
+    /// Returns the number of the innermost entry that contains a pointer, and the rest of the pointer.
     fn entry<'p>(&self, at: &'p str) -> Option<(usize, &'p str)> {
-        self.entries.iter().enumerate().find_map(|(number, entry)| {
+        self.entries.iter().enumerate().rev().find_map(|(number, entry)| {
             Some((number, at.strip_prefix(&entry.at).filter(|rest| rest.is_empty() || rest.starts_with('/'))?))
         })
     }
@@ -159,7 +183,8 @@ impl Description {
 /// Translates the schemas of a file.
 pub(super) fn translate(sources: &Sources, path: &Arc<str>, source: &Source) -> (Value, Description) {
     let (key, version) = version(&source.value).unwrap_or_default();
-    let mut description = Description { outermost: schemas(&source.value), ..Description::default() };
+    let mut description = Description::default();
+    find_schemas(&source.value, &mut String::new(), &mut description);
     if !version.starts_with(['2', '3']) {
         let message = format!("OpenAPI `{version}` is not supported");
         let found = Diagnostic::error(codes::CONTRACT_UNSUPPORTED, &source.file, source.span(&below("", key)), message);

@@ -71,9 +71,16 @@ impl Translator<'_> {
         let choice = self.families.choice(self.sources, schema, place).filter(|_| !is_reference);
         let mut out = Members::default();
         for (key, value) in members.iter() {
-            let is_replaced = choice.as_ref().is_some_and(|choice| choice.replaces(key));
+            let is_replaced = choice.as_ref().is_some_and(|choice| choice.replaces(key, role == Role::Base));
             if !is_replaced && (!is_reference || key == "$ref" || NOTES.contains(&key.as_str())) {
                 out.extend(self.keyword(key, value, (schema, place), role));
+            }
+        }
+        for (flag, bound) in [("exclusiveMinimum", "minimum"), ("exclusiveMaximum", "maximum")] {
+            // Before version 3.1, it is a flag of the bound.
+            if matches!(out.get(flag), Some(Value::Bool(_))) && out.remove(flag) == Some(Value::Bool(true)) {
+                let limit = out.remove(bound);
+                out.extend(limit.map(|limit| (Text::borrowed(flag), limit)));
             }
         }
         if let Some(choice) = choice.filter(|_| role != Role::Base) {
@@ -164,7 +171,12 @@ impl Translator<'_> {
     fn required(&self, names: &[Value], place: &Location) -> Value {
         let is_marked =
             |one: &Value| ["readOnly", "writeOnly"].iter().any(|key| one.get(key) == Some(&Value::Bool(true)));
-        let is_one_way = |name: &str| member(self.sources, place, name, true).into_iter().any(is_marked);
+        // The member can be declared in another part of the same `allOf`.
+        let mut whole = place.clone();
+        while let Some((outer, _)) = whole.at.rsplit_once("/allOf/").filter(|(_, index)| !index.contains('/')) {
+            whole.at.truncate(outer.len());
+        }
+        let is_one_way = |name: &str| member(self.sources, &whole, name, true).into_iter().any(is_marked);
         let mut required: Vec<&str> = Vec::new();
         for name in names.iter().filter_map(Value::as_str) {
             if !required.contains(&name) && !is_one_way(name) {

@@ -1,5 +1,5 @@
-//! The keyword `pattern`. A pattern runs in linear time, unless it has look-around or backreferences. Such patterns
-//! share a budget for each document.
+//! The keyword `pattern`. A pattern runs in linear time, unless it has look-around, backreferences or huge counts.
+//! Such patterns share a budget for each document.
 
 mod syntax;
 
@@ -17,12 +17,12 @@ use crate::message::Value;
 
 use super::keywords::Made;
 use super::node::Document;
-use syntax::{LookAround, translate};
+use syntax::{LookAround, Translation, translate};
 
 /// The steps of backtracking for one document.
 const BUDGET: usize = 10_000_000;
-/// The maximum size of a compiled pattern in bytes. `.{1,32767}` needs half of it.
-const MAX_SIZE: usize = 64 << 20;
+/// The maximum size of an automaton in bytes.
+const MAX_SIZE: usize = 10 << 20;
 
 thread_local! {
     /// The rest of the budget for the document that this thread validates, or `None` if a search has exceeded it. The
@@ -52,13 +52,24 @@ enum Engine {
 impl Pattern {
     /// Compiles a regular expression of ECMA-262.
     pub(crate) fn new(written: &str) -> Result<Self, String> {
-        let translation = translate(written, LookAround::Keep)?;
-        let engine = if translation.backtracks {
-            let options = Options { size: MAX_SIZE, skips_empty: false, has_long_loop: translation.has_long_loop };
-            Engine::Backtracking(Box::new(Backtracker::new(translation.pattern, options)?))
-        } else {
-            let built = regex::RegexBuilder::new(&translation.pattern).size_limit(MAX_SIZE).build();
-            Engine::Linear(built.map_err(|error| last_line(&error))?)
+        let linear = |pattern: &str| regex::RegexBuilder::new(pattern).size_limit(MAX_SIZE).build();
+        let backtracking = |pattern: String, has_long_loop| {
+            let options = Options { size: MAX_SIZE, skips_empty: false, has_long_loop };
+            Backtracker::new(pattern, options).map(|backtracker| Engine::Backtracking(Box::new(backtracker)))
+        };
+        // An automaton has a copy for each repetition of `\p{L}{1,4000}`. Look-around at the end, even one that always
+        // holds, makes the backtracking engine count them instead.
+        let counting = |all: &Translation| backtracking(format!(r"(?:{})(?!\b\B)", all.pattern), all.has_long_loop);
+        let engine = match translate(written, LookAround::Keep) {
+            // Schemas also have the syntax of other languages, such as `(?x)`.
+            Err(reason) => Engine::Linear(linear(written).map_err(|_| reason)?),
+            Ok(translated) if translated.backtracks => {
+                backtracking(translated.pattern.clone(), translated.has_long_loop).or_else(|_| counting(&translated))?
+            }
+            Ok(translated) => match linear(&translated.pattern) {
+                Err(regex::Error::CompiledTooBig(_)) => counting(&translated)?,
+                built => Engine::Linear(built.map_err(|error| last_line(&error))?),
+            },
         };
         Ok(Self { written: written.to_owned(), engine })
     }
@@ -173,6 +184,10 @@ mod tests {
             (r"^(a|b)\1$", "aa", "ab"),
             (r"^\p{Letter}+[\P{L}]$", "Müller1", "Müller"),
             (r"^a$", "a", "a\n"),
+            (r"^[\p{L}\p{N} ]{2,4000}$", "Müller 1", "M"),
+            (r"^(?!-)\p{L}{2,4000}$", "Müller", "M"),
+            (r"^.{1,100000}$", &"ä".repeat(100_000), &"a".repeat(100_001)),
+            (r"(?x)^ a b $", "ab", "a b"),
             (r"(?i)\Aab\z", "AB", "abc"),
         ] {
             assert!(Pattern::matches(pattern, yes), "{pattern}: {:?}", Pattern::new(pattern).err());

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
+use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
@@ -213,15 +214,37 @@ fn write_string(text: &str, out: &mut String) {
 
 /// Returns whether a value has more levels than this.
 pub(crate) fn deeper_than(value: &Value, levels: usize) -> bool {
-    let Some(inner) = levels.checked_sub(1) else { return true };
-    let deeper = |item: &Value| match item {
-        Value::Array(_) | Value::Object(_) => deeper_than(item, inner),
-        _ => inner == 0,
-    };
-    match value {
-        Value::Array(items) => items.iter().any(deeper),
-        Value::Object(members) => members.values().any(deeper),
-        _ => false,
+    Depths::default().exceeds(value, levels)
+}
+
+/// A search for deep values. A mapping can repeat a value exponentially often, so a long search visits it only once.
+#[derive(Default)]
+struct Depths {
+    visits: usize,
+    /// The shared lists by address, with the fewest levels into which they are known to fit.
+    fitting: BTreeMap<usize, usize>,
+}
+
+impl Depths {
+    /// The number of lists in a short search.
+    const SHORT: usize = 4096;
+
+    fn exceeds(&mut self, value: &Value, levels: usize) -> bool {
+        let Some(inner) = levels.checked_sub(1) else { return true };
+        match value {
+            Value::Array(items) => self.is_new(items, levels) && items.iter().any(|item| self.exceeds(item, inner)),
+            Value::Object(all) => self.is_new(all, levels) && all.values().any(|member| self.exceeds(member, inner)),
+            _ => false,
+        }
+    }
+
+    fn is_new<T>(&mut self, list: &Arc<T>, levels: usize) -> bool {
+        self.visits += 1;
+        if self.visits < Self::SHORT || Arc::strong_count(list) == 1 {
+            return true;
+        }
+        let known = self.fitting.entry(Arc::as_ptr(list).addr()).or_insert(usize::MAX);
+        levels < std::mem::replace(known, levels.min(*known))
     }
 }
 

@@ -307,6 +307,7 @@ pub(super) const OURS: &[(&str, &str, &str, &str)] = &[
     ("0.1 + 0.2, 1.10 * 3, 0.3 - 0.1", "null", "0.3 3.3 0.2", "decimals are exact"),
     ("1 / 4, 6 / 3, 1 / 3, 10 / 4", "null", "0.25 2 0.3333333333333333 2.5", "quotients are exact where they end"),
     ("fromxml | .children[0], toxml", r#"" <a>&lt;7</a>""#, r#""<7" "<a>&lt;7</a>""#, "jq does not know XML"),
+    ("reduce range(60) as $i (0; [., .]) | length", "null", "2", "jq shares equal parts"),
     ("5.9 % 2", "null", "1", "jq takes the remainder of integer parts"),
     ("-0", "null", "0", "there is one zero"),
     ("1.5 + 1.5", "null", "3", "computed numbers are in their shortest form"),
