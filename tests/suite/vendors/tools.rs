@@ -20,7 +20,7 @@ fn project() -> tempfile::TempDir {
         ("trunkline.yaml", format!("schemas: {{ locations: {{ '{url}': xsd1 }} }}")),
         ("schemas/erp.xml", wsdl(&schema, "")),
         ("schemas/xsd1", types.to_owned()),
-        ("schemas/shop.yaml", shop.to_owned()),
+        ("schemas/shop.YAML", shop.to_owned()),
         ("routes/r.yaml", route.to_owned()),
         ("transforms/t.yaml", format!("from: shop#/components/schemas/Order\nto: erp#Order\nmap: |\n  {map}")),
     ] {
@@ -37,7 +37,7 @@ fn commands_read_the_files_of_vendors() {
     for (command, said) in [
         ("check --deny-warnings", ""),
         ("transform t -", ">7</"),
-        ("asyncapi", "./schemas/shop.yaml#/components/schemas/Order"),
+        ("asyncapi", "./schemas/shop.YAML#/components/schemas/Order"),
         ("asyncapi", "./schemas/erp.xml"),
         ("contract docs --out pages", "pages/shop.components.schemas.Order.md"),
         ("contract docs --out pages", "pages/erp.Done.md"),

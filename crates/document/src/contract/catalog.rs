@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 use crate::diagnostic::SourceFile;
 use crate::format::percent::decoded;
 
+use super::file::has_extension;
 use super::json::is_openapi_yaml;
 use super::place::join;
 use super::xsd::Survey;
@@ -22,12 +23,12 @@ pub(crate) enum Kind {
 
 impl Kind {
     pub(crate) fn of(path: &str) -> Self {
-        if path.ends_with(".json") || is_yaml(path) { Self::Json } else { Self::Xml }
+        if has_extension(path, ".json") || is_yaml(path) { Self::Json } else { Self::Xml }
     }
 }
 
 fn is_yaml(path: &str) -> bool {
-    path.ends_with(".yaml") || path.ends_with(".yml")
+    has_extension(path, ".yaml") || has_extension(path, ".yml")
 }
 
 /// Returns whether a file has one of the two extensions that own a name: `.json` and `.xsd`.

@@ -15,7 +15,12 @@ const EXTENSIONS: [&str; 5] = [".json", ".xsd", ".wsdl", ".yaml", ".yml"];
 
 /// Returns whether a file is read because of its extension.
 pub fn has_schema_extension(path: &str) -> bool {
-    EXTENSIONS.iter().any(|extension| path.ends_with(extension))
+    EXTENSIONS.iter().any(|extension| has_extension(path, extension))
+}
+
+/// Ignores the case, because files from Windows often have extensions in capitals.
+pub(super) fn has_extension(path: &str, extension: &str) -> bool {
+    path.get(path.len().saturating_sub(extension.len())..).is_some_and(|end| end.eq_ignore_ascii_case(extension))
 }
 
 /// Returns whether these first bytes of a file are those of a WSDL or an XSD.

@@ -110,7 +110,7 @@ const INVISIBLE: [(char, &str); 6] = [
 
 /// Reports an invisible character where YAML needs a space: in the indentation, or around the `:` or `-` of a line. It
 /// is the likely cause of an error at `offset`, if it comes no later than the line after it.
-fn invisible(file: &SourceFile, offset: usize) -> Option<Diagnostic> {
+pub(crate) fn invisible(file: &SourceFile, offset: usize) -> Option<Diagnostic> {
     let (last, _) = file.line_column(offset);
     let mut start = 0;
     for line in file.text.split_inclusive('\n').take(last as usize + 1) {

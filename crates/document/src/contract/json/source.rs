@@ -5,7 +5,9 @@ use std::sync::OnceLock;
 
 use serde_json::Value as Json;
 
+use crate::contract::file::has_extension;
 use crate::contract::place::offset;
+use crate::diagnostic::yaml::invisible;
 use crate::diagnostic::{Diagnostic, SourceFile, codes};
 use crate::format::json::{locate, pointer, read};
 use crate::format::yaml::{self, Places};
@@ -47,7 +49,10 @@ impl Source {
             })?
         } else {
             let read = yaml::read(&file.text, &LIMITS);
-            read.map_err(|(start, message)| mistake(start, message).hint("correct the YAML here"))?.0
+            let refused = |(start, message)| {
+                invisible(file, start).unwrap_or_else(|| mistake(start, message).hint("correct the YAML here"))
+            };
+            read.map_err(refused)?.0
         };
         let schemas = if openapi::is_openapi(&value) { openapi::schemas(&value) } else { vec![String::new()] };
         let resources = Resources::new(path, &value, &schemas);
@@ -105,7 +110,7 @@ pub(super) fn below(at: &str, token: &str) -> String {
 }
 
 fn is_json(file: &SourceFile) -> bool {
-    file.path.ends_with(".json")
+    has_extension(&file.path, ".json")
 }
 
 /// Returns the length of a string, number or literal. For an object or array, returns the length of the opening
