@@ -48,7 +48,7 @@ pub fn envelope(data: &[u8]) -> bool {
     let body = match envelope.body {
         Body::Document(document) => Some(document.text),
         Body::Fault(report) => report.detail,
-        Body::Empty => None,
+        _ => None,
     };
     for part in envelope.headers.into_iter().map(|header| header.text).chain(body) {
         assert!(xml::read_text(&part, &limits).is_ok(), "{part}");

@@ -152,8 +152,8 @@ impl Service {
     ) -> Result<Visit<'_>, Refused> {
         let root = match &envelope.body {
             Body::Document(document) => Some(&document.name),
-            Body::Empty => None,
             Body::Fault(_) => return Err(response::refusal(envelope.version, "A request cannot be a fault").into()),
+            _ => None,
         };
         let with_root = |root: Option<&ExpandedName>| {
             self.plans

@@ -13,6 +13,7 @@ const LARGEST_HEAD: usize = 16 << 10;
 
 /// A part of a body.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Part<'b> {
     /// The headers, with one on each line.
     head: String,

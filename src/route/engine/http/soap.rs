@@ -55,7 +55,6 @@ impl Operation {
             self.check_by_default(answer, limits).map_err(with_fault)?;
         }
         match content.map_err(|failure| invalid(failure, answer))? {
-            Body::Empty => Ok(with_body(answer, String::new(), "text/xml")),
             Body::Document(document) => Ok(with_body(answer, document.text, "text/xml")),
             ref content @ Body::Fault(ref report) => {
                 // A fault of the service itself often has the text of an exception.
@@ -67,6 +66,7 @@ impl Operation {
                 let reason = format!("{SOAP_FAULT}: {}", shorten(&report.reason, LONGEST));
                 Err(Failure { fault: fault(content), ..reported(class, reason, words) })
             }
+            _ => Ok(with_body(answer, String::new(), "text/xml")),
         }
     }
 }

@@ -35,6 +35,7 @@ pub struct Envelope {
 
 /// The content of a body.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub enum Body {
     /// No element.
     Empty,

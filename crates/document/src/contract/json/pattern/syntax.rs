@@ -55,20 +55,27 @@ enum Item {
 
 pub(super) fn translate(pattern: &str, look_around: LookAround) -> Result<Translation, String> {
     let mut reader = Reader { rest: pattern, out: Translation::default(), groups: Vec::new(), dot_is_any: false };
-    // For each open group: where it starts in the translation, if it is look-around.
-    let mut open: Vec<Option<usize>> = Vec::new();
+    // For each open group: where it starts in the translation, if it is look-around, and the flag `s` around it.
+    let mut open: Vec<(Option<usize>, bool)> = Vec::new();
     while let Some(next) = reader.next() {
         match next {
             '\\' => reader.escape_outside()?,
             '[' => reader.class()?,
             '(' => {
-                let start = reader.out.pattern.len();
-                open.push(reader.group()?.then_some(start));
+                let (start, outer) = (reader.out.pattern.len(), reader.dot_is_any);
+                let look = reader.group()?.then_some(start);
+                // The flag of `(?s)` stays after its parenthesis.
+                let is_empty = reader.rest.starts_with(')') && !reader.out.pattern.ends_with(':');
+                open.push((look, if is_empty { reader.dot_is_any } else { outer }));
             }
-            ')' => match open.pop().ok_or("`)` has no `(`")? {
-                Some(start) if look_around == LookAround::Omit => reader.out.pattern.truncate(start),
-                _ => reader.push(")"),
-            },
+            ')' => {
+                let look;
+                (look, reader.dot_is_any) = open.pop().ok_or("`)` has no `(`")?;
+                match look.filter(|_| look_around == LookAround::Omit) {
+                    Some(start) => reader.out.pattern.truncate(start),
+                    None => reader.push(")"),
+                }
+            }
             '.' if reader.dot_is_any => reader.push(ANY),
             '.' => reader.push(r"[^\n\r\x{2028}\x{2029}]"),
             '{' => reader.braces(),
