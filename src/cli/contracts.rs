@@ -47,7 +47,7 @@ impl Scope {
         let (path, root) = argument.split_at(argument.find('#').unwrap_or(argument.len()));
         let is_file = Path::new(path).is_file()
             && (file::has_schema_extension(path) || files::has_schema_content(Path::new(path)));
-        if path.ends_with(".xsd") || path.ends_with(".json") || is_file {
+        if file::is_plain(path) || is_file {
             let (registry, name) = standalone(Path::new(path))?;
             return Ok(Self { registry, reference: name + root, limits: Limits::default(), unreadable: Vec::new() });
         }

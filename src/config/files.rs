@@ -47,8 +47,7 @@ pub(super) fn schemas(project: &Path, folder: &str, wrong: &mut Vec<Diagnostic>)
     let wanted = |path: &str| {
         let is_wanted = file::has_schema_extension(path) || has_schema_content(&project.join(path));
         // Other tools keep files in this folder too, so only the two usual kinds stop a project.
-        let severity =
-            if path.ends_with(".json") || path.ends_with(".xsd") { Severity::Error } else { Severity::Warning };
+        let severity = if file::is_plain(path) { Severity::Error } else { Severity::Warning };
         is_wanted.then(|| read_schema(project, path).map_err(|found| Diagnostic { severity, ..found }))
     };
     collect(project, folder, wanted, wrong)

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use crate::diagnostic::SourceFile;
 use crate::format::percent::decoded;
 
-use super::file::has_extension;
+use super::file::{has_extension, is_plain};
 use super::json::is_openapi_yaml;
 use super::place::join;
 use super::xsd::Survey;
@@ -29,11 +29,6 @@ impl Kind {
 
 fn is_yaml(path: &str) -> bool {
     has_extension(path, ".yaml") || has_extension(path, ".yml")
-}
-
-/// Returns whether a file has one of the two extensions that own a name: `.json` and `.xsd`.
-pub(crate) fn is_plain(path: &str) -> bool {
-    path.ends_with(".json") || path.ends_with(".xsd")
 }
 
 /// Returns a path without its extension.

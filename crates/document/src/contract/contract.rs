@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use crate::format::json;
-use crate::format::xml::ExpandedName;
+use crate::format::xml::{ExpandedName, root_text};
 use crate::message::{Limits, Value, Violations};
 
 use super::Format;
@@ -130,6 +130,12 @@ impl Contract {
     /// Validates a document and writes its body: the reverse of [`Contract::read`].
     pub fn write(&self, document: &Value, limits: &Limits) -> Result<Bytes, Violations> {
         self.write_body(document, limits).map_err(|violations| violations.of_contract(&self.reference))
+    }
+
+    /// Writes an XML document like [`Contract::write`], but only its root element, for a place inside other text.
+    pub fn write_element(&self, document: &Value, limits: &Limits) -> Result<String, Violations> {
+        let body = self.write(document, limits)?;
+        Ok(root_text(&String::from_utf8_lossy(&body)).unwrap_or_default().to_owned())
     }
 
     /// Validates the result of a mapping, like [`Contract::write`] does.

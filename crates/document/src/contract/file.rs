@@ -18,6 +18,11 @@ pub fn has_schema_extension(path: &str) -> bool {
     EXTENSIONS.iter().any(|extension| has_extension(path, extension))
 }
 
+/// Returns whether a file has one of the two extensions that own a name: `.json` and `.xsd`.
+pub fn is_plain(path: &str) -> bool {
+    path.ends_with(".json") || path.ends_with(".xsd")
+}
+
 /// Ignores the case, because files from Windows often have extensions in capitals.
 pub(super) fn has_extension(path: &str, extension: &str) -> bool {
     path.get(path.len().saturating_sub(extension.len())..).is_some_and(|end| end.eq_ignore_ascii_case(extension))

@@ -2,7 +2,8 @@
 
 use crate::diagnostic::{codes, did_you_mean};
 
-use super::catalog::{Catalog, is_plain, stem};
+use super::catalog::{Catalog, stem};
+use super::file::is_plain;
 use super::resolve::ResolveError;
 
 /// The file that a reference names, and the part after its `#`.

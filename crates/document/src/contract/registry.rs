@@ -6,8 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use crate::diagnostic::{Diagnostic, Severity, codes};
 
-use super::catalog::{Catalog, Kind, is_plain};
+use super::catalog::{Catalog, Kind};
 use super::contract::Contract;
+use super::file::is_plain;
 use super::json::{JsonSchema, Source, Sources, Validators, diagnose, is_fatal};
 use super::reference::{Target, target};
 use super::resolve::ResolveError;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::contract::Contract;
+use crate::format::generic;
 use crate::format::soap::{self, Body, Envelope, Version};
-use crate::format::{generic, xml};
 use crate::message::{Class, Failure, Fault, Limits, Message, Stage, Text, Value, Violation};
 use crate::route::body;
 use crate::route::engine::expression::Expression;
@@ -31,9 +31,8 @@ pub(super) fn header_elements(headers: &[SoapHeader], run: &mut Run<'_>) -> Resu
             (Value::Null, _) => {}
             (element, None) => elements += &generic::element_to_text(&element, run.limits()).map_err(malformed)?,
             (content, Some((contract, root))) => {
-                let written = contract.write(&Value::from_iter([(root.clone(), content)]), run.limits());
-                let written = written.map_err(|violations| body::failure(violations, Stage::Process))?;
-                elements += xml::root_text(&String::from_utf8_lossy(&written)).unwrap_or_default();
+                let written = contract.write_element(&Value::from_iter([(root.clone(), content)]), run.limits());
+                elements += &written.map_err(|violations| body::failure(violations, Stage::Process))?;
             }
         }
     }

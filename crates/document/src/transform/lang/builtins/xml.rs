@@ -31,10 +31,7 @@ pub(crate) fn read(run: &Run<'_>, input: &Value, contract: Option<&Contract>) ->
 /// Writes a value as XML, without an XML declaration.
 pub(crate) fn write(run: &Run<'_>, input: &Value, contract: Option<&Contract>) -> Flow<Value> {
     let written = match contract {
-        Some(contract) => contract.write(input, run.limits()).map(|body| {
-            let document = String::from_utf8_lossy(&body);
-            xml::root_text(&document).unwrap_or_default().to_owned()
-        }),
+        Some(contract) => contract.write_element(input, run.limits()),
         None => generic::element_to_text(input, run.limits()).map_err(Violations::from),
     };
     // A failure costs like a success, because `try` can repeat it.
