@@ -2,30 +2,24 @@
 
 mod broker;
 mod check;
+mod read;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::Path;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use broker::{Broker, Connection, Tls};
 
-use super::decode::decode;
-use super::environment::Environment;
-use super::files;
 use super::http::Http;
-use super::layers::Layers;
-use super::project::{SETTINGS_FILE, Sources};
-use super::secrets;
+use super::project::Sources;
 use super::store::Store;
 use super::units::{Duration, Size};
 use crate::connector::{self, Connector};
 use crate::contract::Registry;
-use crate::diagnostic::{Diagnostic, SourceFile};
 use crate::endpoint::topology::QueueSizes;
 use crate::message;
 use crate::telemetry::logs;
@@ -243,36 +237,5 @@ impl Settings {
     /// Returns the contracts of a project's files.
     pub(crate) fn contracts(&self, sources: &Sources) -> Registry {
         Registry::with_locations(sources.schemas.clone(), self.schemas.locations.clone())
-    }
-
-    /// Reads the settings of the project in a folder: the file if it exists, overridden by the environment. Resolves
-    /// secrets and checks the result.
-    pub fn load(folder: &Path, environment: &Environment) -> Result<Self, Vec<Diagnostic>> {
-        let file = match std::fs::exists(folder.join(SETTINGS_FILE)) {
-            Ok(false) => SourceFile::new(SETTINGS_FILE, ""),
-            _ => files::read(folder, SETTINGS_FILE).map_err(|found| vec![found])?,
-        };
-        Self::read(&file, environment, folder)
-    }
-
-    /// Returns a substitute for broken settings. It has a store, so that no route reports a missing one.
-    pub(super) fn unknown() -> Self {
-        Self { store: Some(Store::default()), ..Self::default() }
-    }
-
-    /// Reads a settings file that is already in memory. Its paths are relative to `folder`.
-    pub fn read(file: &SourceFile, environment: &Environment, folder: &Path) -> Result<Self, Vec<Diagnostic>> {
-        let mut layers = Layers::read(file, environment)?;
-        let mut wrong = Vec::new();
-        let hidden = secrets::resolve(&mut layers, environment, folder, &mut wrong);
-        if !wrong.is_empty() {
-            return Err(wrong);
-        }
-        let mut settings: Self = decode(&layers).map_err(|diagnostic| vec![diagnostic])?;
-        for (name, target) in &mut settings.http.targets {
-            target.hidden = hidden.of_target(name);
-        }
-        let wrong = settings.check(&layers, folder);
-        if wrong.is_empty() { Ok(settings) } else { Err(wrong) }
     }
 }

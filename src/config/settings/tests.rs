@@ -1,5 +1,10 @@
 //! Settings from files and the environment.
 
+use std::path::Path;
+
+use crate::config::environment::Environment;
+use crate::diagnostic::{Diagnostic, SourceFile};
+
 use super::*;
 
 fn read(text: &str, environment: &Environment) -> Result<Settings, Vec<String>> {
