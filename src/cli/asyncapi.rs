@@ -9,7 +9,7 @@ use crate::route::view::asyncapi::{About, Server, document};
 use super::{Exit, output};
 
 pub(super) fn run(dir: &Path, title: &str, version: &str) -> Exit {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     if let Some(end) = output::refuse_broken(&project) {
         return end;
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde::Serialize;
 
-use crate::config::{Environment, Project, render};
+use crate::config::{Environment, Project, Settings, render};
 use crate::diagnostic::Severity;
 use crate::testing::suite::Suite;
 
@@ -16,10 +16,21 @@ struct Report<'a> {
     routes: usize,
     transforms: usize,
     diagnostics: Vec<render::Record<'a>>,
+    absent_secrets: &'a [String],
 }
 
-pub(super) fn run(dir: &Path, style: Style, strict: bool, deny_warnings: bool) -> Exit {
-    let environment = Environment::of_process();
+/// The options of the command.
+#[derive(Clone, Copy)]
+pub(super) struct Options {
+    pub(super) style: Style,
+    pub(super) strict: bool,
+    pub(super) deny_warnings: bool,
+    pub(super) require_secrets: bool,
+}
+
+pub(super) fn run(dir: &Path, Options { style, strict, deny_warnings, require_secrets }: Options) -> Exit {
+    let environment = if require_secrets { Environment::of_process() } else { Environment::offline() };
+    let absent = Settings::absent_secrets(dir, &environment);
     let mut project = Project::load(dir, &environment);
     project.accept_no_routes();
     if project.is_sound() {
@@ -35,7 +46,7 @@ pub(super) fn run(dir: &Path, style: Style, strict: bool, deny_warnings: bool) -
         Style::Json => {
             let diagnostics = all.iter().map(render::record).collect();
             let (routes, transforms) = (project.plans.len(), project.transforms.len());
-            let report = Report { valid, routes, transforms, diagnostics };
+            let report = Report { valid, routes, transforms, diagnostics, absent_secrets: &absent };
             match serde_json::to_string_pretty(&report) {
                 Ok(text) => drop(output::data(&(text + "\n"))),
                 Err(error) => return output::misuse(&format!("the report cannot be written: {error}"), None),
@@ -43,6 +54,9 @@ pub(super) fn run(dir: &Path, style: Style, strict: bool, deny_warnings: bool) -
         }
         Style::Human => {
             output::diagnostics(all);
+            if !absent.is_empty() {
+                output::say(&format!("note: not checked, because their secrets are absent: {}", absent.join(", ")));
+            }
             let found = output::summary(all);
             let routes = output::count(project.plans.len(), "route");
             let transforms = output::count(project.transforms.len(), "transform");

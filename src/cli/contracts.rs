@@ -51,7 +51,7 @@ impl Scope {
             let (registry, name) = standalone(Path::new(path))?;
             return Ok(Self { registry, reference: name + root, limits: Limits::default(), unreadable: Vec::new() });
         }
-        let settings = Settings::load(folder, &Environment::of_process()).map_err(|wrong| {
+        let settings = Settings::load(folder, &Environment::offline()).map_err(|wrong| {
             output::diagnostics(&wrong);
             output::misuse("the settings are broken", None)
         })?;

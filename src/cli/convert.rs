@@ -32,7 +32,7 @@ pub(super) fn run(dir: &Path, reference: &str, file: &Path, from: Option<Format>
 
 /// Converts without a contract.
 pub(super) fn generic(dir: &Path, file: &Path, from: Option<Format>) -> Exit {
-    let limits = match Settings::load(dir, &Environment::of_process()) {
+    let limits = match Settings::load(dir, &Environment::offline()) {
         Ok(settings) => settings.limits.message(),
         Err(wrong) => {
             output::diagnostics(&wrong);

@@ -11,7 +11,7 @@ use super::{Exit, output};
 
 /// Explains one route.
 pub(super) fn route(dir: &Path, route: &str, style: GraphStyle) -> Exit {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     if let Some(plan) = project.plans.iter().find(|plan| plan.name() == route) {
         return match style {
             GraphStyle::Text => output::data(&explain(plan)),
@@ -23,7 +23,7 @@ pub(super) fn route(dir: &Path, route: &str, style: GraphStyle) -> Exit {
 
 /// Explains all routes together.
 pub(super) fn bus(dir: &Path, style: GraphStyle) -> Exit {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     if let Some(end) = output::refuse_broken(&project) {
         return end;
     }

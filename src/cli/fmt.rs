@@ -4,7 +4,7 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use crate::config::layout::layout;
-use crate::config::{Environment, SETTINGS_FILE, Settings, Sources, test_files};
+use crate::config::{Environment, Settings, Sources, settings_files, test_files};
 
 use super::{Exit, output};
 
@@ -59,13 +59,13 @@ pub(super) fn run(dir: &Path, paths: &[PathBuf], check: bool) -> Result<Exit, Ex
 
 /// Returns the YAML files of a project.
 fn all(dir: &Path) -> Vec<PathBuf> {
-    let folders = Settings::load(dir, &Environment::of_process()).unwrap_or_default().directories;
+    let folders = Settings::load(dir, &Environment::offline()).unwrap_or_default().directories;
     let mut wrong = Vec::new();
     let sources = Sources::read(dir, &folders, &mut wrong);
     let tests = test_files(dir, &folders, &mut wrong);
     let yaml = sources.routes.values().chain(sources.transforms.values()).chain(sources.steps.values());
     let files = yaml.chain(tests.values());
-    let settings = [SETTINGS_FILE.to_owned()].into_iter().filter(|name| dir.join(name).exists());
+    let settings = settings_files(dir).into_iter();
     let mut paths: Vec<PathBuf> =
         settings.chain(files.map(|file| file.path.to_string())).map(|path| dir.join(path)).collect();
     paths.sort();

@@ -21,7 +21,7 @@ pub(super) enum GraphStyle {
 }
 
 pub(super) fn run(dir: &Path, style: GraphStyle) -> Exit {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     if let Some(end) = output::refuse_broken(&project) {
         return end;
     }

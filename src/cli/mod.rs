@@ -100,6 +100,9 @@ enum Command {
         /// Treat warnings as errors.
         #[arg(long)]
         deny_warnings: bool,
+        /// Treat absent secrets as errors, as `run` does. Use it before a deployment.
+        #[arg(long)]
+        require_secrets: bool,
     },
     /// Compare the declarations of the routes with the broker, before the bus is started. Changes nothing. Also connect to
     /// the HTTP targets, and test their logins.
@@ -347,7 +350,9 @@ pub fn main() -> ExitCode {
             Ok(_flushed_at_exit) => run::run(dir, *embedded),
             Err(error) => output::misuse(&format!("the log cannot be set up: {error}"), None),
         },
-        Command::Check { format, strict, deny_warnings } => check::run(dir, *format, *strict, *deny_warnings),
+        &Command::Check { format, strict, deny_warnings, require_secrets } => {
+            check::run(dir, check::Options { style: format, strict, deny_warnings, require_secrets })
+        }
         Command::Doctor { format, complete, management } => {
             let asked = doctor::Options { style: *format, complete: *complete, management: management.as_deref() };
             doctor::run(dir, &asked)

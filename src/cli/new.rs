@@ -47,7 +47,7 @@ pub(super) enum Command {
 }
 
 pub(super) fn run(dir: &Path, command: &Command) -> Result<Exit, Exit> {
-    let settings = Settings::load(dir, &Environment::of_process()).map_err(|wrong| {
+    let settings = Settings::load(dir, &Environment::offline()).map_err(|wrong| {
         output::diagnostics(&wrong);
         output::misuse("the settings are broken", None)
     })?;

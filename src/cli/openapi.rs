@@ -18,7 +18,7 @@ pub(super) const TITLE: &str = "HTTP interface of this bus";
 pub(super) const VERSION: &str = "1.0.0";
 
 pub(super) fn run(dir: &Path, listener: Option<&str>, title: &str, version: &str) -> Exit {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     if let Some(end) = output::refuse_broken(&project) {
         return end;
     }

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use serde_json::json;
 
-use crate::config::Settings;
 use crate::config::settings::Directories;
+use crate::config::{Environment, SETTINGS_FILE, Settings};
 use crate::route::model::{Route, SubRoute};
 use crate::testing::model::Case;
 use crate::transform::Model as Transform;
@@ -44,7 +44,7 @@ pub(super) fn print(kind: Kind) -> Result<Exit, Exit> {
 
 /// Writes all schemas into the project, and assigns them to its files in the editor's settings.
 pub(super) fn write(dir: &Path) -> Result<Exit, Exit> {
-    let directories = Settings::load(dir, &crate::config::Environment::of_process()).unwrap_or_default().directories;
+    let Settings { directories, include, .. } = Settings::load(dir, &Environment::offline()).unwrap_or_default();
     let mut written = Vec::new();
     for (kind, name) in KINDS {
         let path = dir.join(FOLDER).join(format!("{name}.schema.json"));
@@ -54,7 +54,7 @@ pub(super) fn write(dir: &Path) -> Result<Exit, Exit> {
         made.map_err(|error| output::misuse(&format!("`{}` cannot be written: {error}", path.display()), None))?;
         written.push(path);
     }
-    let settings = editor(&directories);
+    let settings = editor(&directories, &include);
     let path = dir.join(".vscode/settings.json");
     if path.exists() {
         output::say(&format!("`{}` already exists; add these settings:\n{settings}", path.display()));
@@ -80,18 +80,19 @@ fn schema(kind: Kind) -> Result<String, Exit> {
 }
 
 /// Returns the settings of the YAML language server. Test files are excluded from the schema of routes.
-fn editor(directories: &Directories) -> String {
+fn editor(directories: &Directories, include: &[String]) -> String {
     let routes = directories.routes.trim_matches('/');
     let steps = directories.steps.trim_matches('/');
     let transforms = directories.transforms.trim_matches('/');
     let at = |name: &str| format!("./{FOLDER}/{name}.schema.json");
+    let of_settings: Vec<&str> = [SETTINGS_FILE].into_iter().chain(include.iter().map(String::as_str)).collect();
     let settings = json!({
         "yaml.schemas": {
             at("route"): [format!("{routes}/**/*.yaml"), format!("!{routes}/**/*.test.yaml")],
             at("test"): [format!("{routes}/**/*.test.yaml")],
             at("steps"): [format!("{steps}/**/*.yaml")],
             at("transform"): [format!("{transforms}/**/*.yaml")],
-            at("settings"): ["trunkline.yaml"],
+            at("settings"): of_settings,
         }
     });
     format!("{settings:#}\n")

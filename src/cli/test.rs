@@ -48,7 +48,7 @@ pub(super) fn run(dir: &Path, asked: &Options<'_>) -> Exit {
 
 /// Returns fingerprints of the project's files, and of the documents below `examples/` and `tests/`.
 fn seen(dir: &Path) -> (Fingerprint, Fingerprint) {
-    let settings = Settings::load(dir, &Environment::of_process()).unwrap_or_default();
+    let settings = Settings::load(dir, &Environment::offline()).unwrap_or_default();
     let documents =
         Directories { routes: "examples".to_owned(), transforms: "tests".to_owned(), ..settings.directories.clone() };
     let others = Settings { directories: documents, ..Settings::default() };
@@ -56,7 +56,7 @@ fn seen(dir: &Path) -> (Fingerprint, Fingerprint) {
 }
 
 fn once(dir: &Path, asked: &Options<'_>) -> Result<Exit, Exit> {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     if let Some(end) = output::refuse_broken(&project) {
         return Err(end);
     }

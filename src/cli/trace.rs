@@ -49,7 +49,7 @@ pub(super) fn run(dir: &Path, asked: &Options<'_>) -> Exit {
 }
 
 fn traced(dir: &Path, asked: &Options<'_>) -> Result<Exit, Exit> {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     let Some(plan) = project.plans.iter().find(|plan| plan.name() == asked.route) else {
         return Err(output::no_route(&project, asked.route));
     };

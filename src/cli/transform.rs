@@ -33,13 +33,13 @@ pub(super) fn watch(dir: &Path, name: &str, file: &Path) -> Exit {
 
 /// Returns a fingerprint of the project's files and the document.
 fn seen(dir: &Path, file: &Path) -> (Fingerprint, Option<(u64, Option<SystemTime>)>) {
-    let settings = Settings::load(dir, &Environment::of_process()).unwrap_or_default();
+    let settings = Settings::load(dir, &Environment::offline()).unwrap_or_default();
     let document = std::fs::metadata(file).ok().map(|found| (found.len(), found.modified().ok()));
     (Fingerprint::of(dir, &settings), document)
 }
 
 pub(super) fn run(dir: &Path, name: &str, file: &Path) -> Exit {
-    let mut project = Project::load(dir, &Environment::of_process());
+    let mut project = Project::load(dir, &Environment::offline());
     project.diagnostics.retain(|one| one.code != codes::PROJECT_EMPTY);
     let Some(transform) = project.transforms.get(name) else {
         if let Some(end) = output::refuse_broken(&project) {

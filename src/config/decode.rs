@@ -13,10 +13,22 @@ use crate::diagnostic::{Diagnostic, codes, did_you_mean};
 
 use super::layers::{Layers, Place};
 
+/// A cause of an error that an absent secret can have, with its path.
+#[derive(Debug)]
+pub(super) enum Cause {
+    /// A hidden text is not valid, although another text would be.
+    Text(Vec<String>),
+    /// A map lacks a key.
+    MissingKey(Vec<String>),
+}
+
 /// Decodes the merged settings.
-pub(super) fn decode<T: DeserializeOwned>(layers: &Layers) -> Result<T, Diagnostic> {
+pub(super) fn decode<T: DeserializeOwned>(layers: &Layers) -> Result<T, Box<(Diagnostic, Option<Cause>)>> {
     let root = Node { layers, value: &layers.root, path: Vec::new() };
-    T::deserialize(&root).map_err(|error| error.diagnostic(layers.place_of::<&str>(&[])))
+    T::deserialize(&root).map_err(|mut error| {
+        let cause = error.cause.take().map(|cause| *cause);
+        Box::new((error.diagnostic(layers.place_of::<&str>(&[])), cause))
+    })
 }
 
 /// A value of the merged settings, with its path.
@@ -56,18 +68,24 @@ pub(super) struct Error {
     message: String,
     expected: Option<String>,
     hint: String,
-    place: Option<Place>,
+    place: Option<Box<Place>>,
+    cause: Option<Box<Cause>>,
 }
 
 impl Error {
     fn new(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Self {
-        Self { code, message: message.into(), expected: None, hint: hint.into(), place: None }
+        Self { code, message: message.into(), expected: None, hint: hint.into(), place: None, cause: None }
     }
 
     /// Sets the place unless an inner one is known, and removes a hidden value from the message.
     fn at(mut self, node: &Node<'_>) -> Self {
         if self.place.is_none() {
-            self.place = Some(node.place().clone());
+            self.place = Some(Box::new(node.place().clone()));
+            self.cause = match self.code {
+                codes::VALUE_INVALID if node.text().is_some() => Some(Box::new(Cause::Text(node.path.clone()))),
+                codes::YAML_MISSING_KEY => Some(Box::new(Cause::MissingKey(node.path.clone()))),
+                _ => None,
+            };
             if node.is_hidden() {
                 self.message = match &self.expected {
                     Some(expected) => format!("the value given here is not {expected}"),
@@ -79,7 +97,7 @@ impl Error {
     }
 
     fn diagnostic(self, whole: &Place) -> Diagnostic {
-        let place = self.place.as_ref().unwrap_or(whole);
+        let place = self.place.as_deref().unwrap_or(whole);
         Diagnostic::error(self.code, &place.file, first_line(place), self.message).hint(self.hint)
     }
 }
@@ -163,7 +181,10 @@ macro_rules! scalar {
         $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
             match self.text().map(str::parse::<$type>) {
                 Some(Ok(value)) => visitor.$visit(value).map_err(|error: Error| error.at(self)),
-                _ => self.deserialize_any(visitor),
+                Some(Err(_)) => self.deserialize_any(visitor).map_err(|error| {
+                    Error { cause: Some(Box::new(Cause::Text(self.path.clone()))), ..error }
+                }),
+                None => self.deserialize_any(visitor),
             }
         })*
     };
@@ -272,7 +293,7 @@ impl<'a, 'de, I: Iterator<Item = (&'a String, &'a Value)>> MapAccess<'de> for En
         let node = self.map.below(name, value);
         let key = seed.deserialize(name.as_str().into_deserializer());
         let key = key.map(Some).map_err(|error: Error| {
-            let own = node.layers.places.get(&node.path).map(|places| places.key.clone());
+            let own = node.layers.places.get(&node.path).map(|places| Box::new(places.key.clone()));
             Error { place: error.place.or(own), ..error }
         });
         self.value = Some(node);

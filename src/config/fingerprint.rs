@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use super::files;
-use super::project::SETTINGS_FILE;
+use super::include::settings_files;
 use super::settings::{Broker, Settings};
 
 /// The state of a project's files at one time.
@@ -13,10 +13,16 @@ use super::settings::{Broker, Settings};
 pub struct Fingerprint(BTreeMap<PathBuf, (u64, Option<SystemTime>)>);
 
 impl Fingerprint {
-    /// Reads the state of the settings, the files in the configured folders, the certificates, and the files of
+    /// Reads the state of the files of settings, the files in the configured folders, the certificates, and the files of
     /// secrets.
     pub fn of(folder: &Path, settings: &Settings) -> Self {
-        let mut paths = vec![folder.join(SETTINGS_FILE)];
+        let mut paths = Vec::new();
+        // The includes are looked up again, because `settings` may be older than the files.
+        for path in settings_files(folder) {
+            let written = files::read(folder, &path).map(|file| file.text).unwrap_or_default();
+            let secrets = written.split("${file:").skip(1).filter_map(|rest| rest.split_once('}'));
+            paths.extend(secrets.map(|(secret, _)| folder.join(secret)).chain([folder.join(&path)]));
+        }
         let directories = &settings.directories;
         for below in [&directories.routes, &directories.steps, &directories.transforms, &directories.schemas] {
             paths.extend(files::paths(&folder.join(below)));
@@ -25,9 +31,6 @@ impl Fingerprint {
             let tls = &connection.tls;
             paths.extend([&tls.ca, &tls.certificate, &tls.key].into_iter().flatten().map(|path| folder.join(path)));
         }
-        let written = std::fs::read_to_string(folder.join(SETTINGS_FILE)).unwrap_or_default();
-        let secrets = written.split("${file:").skip(1).filter_map(|rest| rest.split_once('}'));
-        paths.extend(secrets.map(|(path, _)| folder.join(path)));
         let stamp = |path: PathBuf| {
             let metadata = std::fs::metadata(&path).ok()?;
             Some((path, (metadata.len(), metadata.modified().ok())))
@@ -50,9 +53,19 @@ mod tests {
         };
         let settings = Settings::default();
         let now = || Fingerprint::of(folder.path(), &settings);
-        write("trunkline.yaml", "broker: { url: 'amqp://u:${file:pw}@h' }\n");
+        write("trunkline.yaml", "broker: { url: 'amqp://u:${file:pw}@h' }\ninclude: [packs/*.yaml]\n");
+        write("packs/a.yaml", "store: { redis: '${file:redis}' }\n");
         let mut before = now();
-        for path in ["pw", "routes/a/b.yaml", "transforms/t.yaml", "schemas/s.xsd", "trunkline.yaml"] {
+        for path in [
+            "pw",
+            "redis",
+            "packs/a.yaml",
+            "packs/new.yaml",
+            "routes/a/b.yaml",
+            "transforms/t.yaml",
+            "schemas/s.xsd",
+            "trunkline.yaml",
+        ] {
             for text in ["one", "three"] {
                 write(path, text);
                 let after = now();

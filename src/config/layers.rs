@@ -1,9 +1,11 @@
-//! The layers of the settings: the file, and the environment, which overrides it. The crate `config` merges them.
+//! The layers of the settings: included files, `trunkline.yaml`, and the environment. Each overrides those before it. The
+//! crate `config` merges them.
 //!
-//! Every value keeps its place, so that an error is reported where it was made, in either layer.
+//! Every value keeps its place, so that an error is reported where it was made, in any layer.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use config::{Config, ConfigError, Map, Source, Value, ValueKind};
@@ -12,7 +14,11 @@ use crate::diagnostic::yaml::{self, Spanned};
 use crate::diagnostic::{Diagnostic, SourceFile, codes};
 
 use super::environment::Environment;
+use super::include;
 use super::raw::Raw;
+
+/// The name of the virtual file with the variables.
+const ENVIRONMENT: &str = "the environment";
 
 /// The place of a value or a key.
 #[derive(Clone, Debug)]
@@ -35,34 +41,88 @@ pub(super) struct Places {
 pub(super) struct Layers {
     pub(super) root: Value,
     pub(super) places: BTreeMap<Vec<String>, Places>,
-    /// The file as a whole.
+    /// The values that the checks cannot judge, because their secrets are absent.
+    pub(super) unchecked: Vec<Vec<String>>,
+    /// The main file as a whole.
     whole: Place,
 }
 
-impl Layers {
-    /// Reads the file, and overrides it with the variables of the environment.
-    pub(super) fn read(file: &SourceFile, environment: &Environment) -> Result<Self, Vec<Diagnostic>> {
-        let raw: Spanned<Raw> = yaml::parse(file)?;
-        let whole = Place { file: file.clone(), span: raw.span.clone() };
-        let entries = match raw.value {
+/// A key with its value.
+pub(super) type Entry = (Spanned<String>, Spanned<Raw>);
+
+/// A parsed file of settings.
+#[derive(Clone, Debug)]
+pub(super) struct SettingsFile {
+    pub(super) file: SourceFile,
+    pub(super) entries: Arc<[Entry]>,
+    span: Range<usize>,
+}
+
+impl SettingsFile {
+    /// Parses a file, which may be empty.
+    pub(super) fn parse(file: &SourceFile) -> Result<Self, Vec<Diagnostic>> {
+        let Spanned { value, span } = yaml::parse(file)?;
+        let entries = match value {
             Raw::Null => Vec::new(),
             Raw::Map(entries) => entries,
             _ => {
-                let message = "expected a map of settings";
-                let found = Diagnostic::error(codes::YAML_WRONG_TYPE, file, raw.span, message);
+                let found = Diagnostic::error(codes::YAML_WRONG_TYPE, file, span, "expected a map of settings");
                 return Err(vec![found.hint("write sections such as `broker:`")]);
             }
         };
+        Ok(Self { file: file.clone(), entries: entries.into(), span })
+    }
+}
+
+impl Layers {
+    /// Reads one file, and overrides it with the variables of the environment.
+    pub(super) fn read(file: &SourceFile, environment: &Environment) -> Result<Self, Vec<Diagnostic>> {
+        Self::merge(Vec::new(), SettingsFile::parse(file)?, environment)
+    }
+
+    /// Does the same on top of the files that it includes from a project's folder.
+    pub(super) fn with_includes(
+        file: &SourceFile,
+        environment: &Environment,
+        folder: &Path,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let main = SettingsFile::parse(file)?;
+        Self::merge(include::read(folder, &main)?, main, environment)
+    }
+
+    fn merge(
+        included: Vec<SettingsFile>,
+        main: SettingsFile,
+        environment: &Environment,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let whole = Place { file: main.file.clone(), span: main.span.clone() };
         let places = Arc::new(Mutex::new(BTreeMap::new()));
-        let of_file = FileLayer { file: file.clone(), entries: Arc::new(entries), places: Arc::clone(&places) };
+        let layer = |SettingsFile { file, entries, .. }| FileLayer { file, entries, places: Arc::clone(&places) };
+        let of_files =
+            included.into_iter().chain([main]).map(layer).fold(Config::builder(), |all, one| all.add_source(one));
         let of_environment = EnvironmentLayer { environment: environment.clone(), places: Arc::clone(&places) };
-        let merged = Config::builder().add_source(of_file).add_source(of_environment).build();
-        let root = merged.map_err(|error| {
-            // Both layers always collect their values.
-            vec![Diagnostic::error(codes::SETTING_INVALID, file, 0..0, error.to_string())]
+        let root = of_files.add_source(of_environment).build().map_err(|error| {
+            // All layers always collect their values.
+            vec![Diagnostic::error(codes::SETTING_INVALID, &whole.file, 0..0, error.to_string())]
         })?;
         let places = std::mem::take(&mut *places.lock().unwrap_or_else(PoisonError::into_inner));
-        Ok(Self { root: root.cache, places, whole })
+        Ok(Self { root: root.cache, places, unchecked: Vec::new(), whole })
+    }
+
+    /// Returns an error about a setting, unless an absent secret may be its cause.
+    pub(super) fn error(&self, path: &[&str], message: String) -> Option<Diagnostic> {
+        let is_related = |other: &Vec<String>| other.iter().zip(path).all(|(one, other)| one == other);
+        if self.unchecked.iter().any(is_related) {
+            return None;
+        }
+        let Place { file, span } = self.place_of(path);
+        let found = Diagnostic::error(codes::SETTING_INVALID, file, span.clone(), message);
+        let inner = self.places.iter().filter(|(other, _)| other.len() > path.len() && is_related(other));
+        let mut files = inner.map(|(_, places)| &places.value.file.path);
+        Some(match files.find(|other| **other != file.path && &***other != ENVIRONMENT) {
+            Some(other) => found.label(format!("`{other}` also has values of this setting")),
+            None => found,
+        })
     }
 
     /// Returns the place of a value, or of the innermost map around it that has one.
@@ -81,17 +141,17 @@ impl Layers {
 
 type Known = Arc<Mutex<BTreeMap<Vec<String>, Places>>>;
 
-/// The values of the file.
+/// The values of a file.
 #[derive(Clone, Debug)]
 struct FileLayer {
     file: SourceFile,
-    entries: Arc<Vec<(Spanned<String>, Spanned<Raw>)>>,
+    entries: Arc<[Entry]>,
     places: Known,
 }
 
 impl FileLayer {
-    fn table(&self, entries: &[(Spanned<String>, Spanned<Raw>)], path: &mut Vec<String>) -> Map<String, Value> {
-        let entry = |(key, value): &(Spanned<String>, Spanned<Raw>)| {
+    fn table(&self, entries: &[Entry], path: &mut Vec<String>) -> Map<String, Value> {
+        let entry = |(key, value): &Entry| {
             path.push(key.value.clone());
             let read = self.value(value, &key.span, path);
             path.pop();
@@ -100,10 +160,23 @@ impl FileLayer {
         entries.iter().map(entry).collect()
     }
 
+    /// Records the places of a value. A map extends that of an earlier file, and any other value replaces it.
+    fn record(&self, path: &[String], places: Places, is_map: bool) {
+        let mut known = self.places.lock().unwrap_or_else(PoisonError::into_inner);
+        if known.contains_key(path) {
+            let is_inner = |other: &Vec<String>| other.len() > path.len() && other.starts_with(path);
+            if is_map && known.keys().any(is_inner) {
+                return;
+            }
+            known.retain(|other, _| !is_inner(other));
+        }
+        known.insert(path.to_vec(), places);
+    }
+
     fn value(&self, raw: &Spanned<Raw>, key: &Range<usize>, path: &mut Vec<String>) -> Value {
         let at = |span: &Range<usize>| Place { file: self.file.clone(), span: span.clone() };
         let places = Places { key: at(key), value: at(&raw.span), is_hidden: false };
-        self.places.lock().unwrap_or_else(PoisonError::into_inner).insert(path.clone(), places);
+        self.record(path, places, matches!(raw.value, Raw::Map(_)));
         let kind = match &raw.value {
             Raw::Null => ValueKind::Nil,
             Raw::Bool(value) => ValueKind::Boolean(*value),
@@ -156,7 +229,7 @@ impl Source for EnvironmentLayer {
 
     fn collect(&self) -> Result<Map<String, Value>, ConfigError> {
         let names: Vec<&str> = self.environment.overrides().map(|(name, ..)| name).collect();
-        let file = SourceFile::new("the environment", names.join("\n"));
+        let file = SourceFile::new(ENVIRONMENT, names.join("\n"));
         let mut known = self.places.lock().unwrap_or_else(PoisonError::into_inner);
         let mut start = 0;
         let value = |(name, path, value): (&str, Vec<String>, &str)| {

@@ -28,6 +28,9 @@ use crate::telemetry::logs;
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
+    /// Further files with settings, such as `packs/*/settings.yaml`, relative to the project's folder. This file and the
+    /// environment override them. Two included files must not have the same setting.
+    pub include: Vec<String>,
     /// The broker: `embedded`, or the connection to RabbitMQ.
     pub broker: Broker,
     /// The HTTP listener for `/metrics`, `/livez` and `/readyz`.

@@ -14,10 +14,12 @@ fn cases() -> Vec<PathBuf> {
     cases
 }
 
-/// Checks a case, with `--strict` if its name ends in `-strict`.
+/// Checks a case, with `--strict` if its name ends in `-strict`. Cases about secrets require them.
 fn check(case: &Path, more: &[&str]) -> Output {
     let strict = case.to_string_lossy().ends_with("-strict").then_some("--strict");
-    trunkline().args(["check", "--dir"]).arg(case).args(strict).args(more).run()
+    let secrets = case.file_name().is_some_and(|name| name.to_string_lossy().contains("-secret-"));
+    let secrets = secrets.then_some("--require-secrets");
+    trunkline().args(["check", "--dir"]).arg(case).args(strict).args(secrets).args(more).run()
 }
 
 #[test]

@@ -56,6 +56,7 @@ mod resequence;
 mod retries;
 mod runtime;
 mod schemathesis;
+mod settings;
 mod slow_disk;
 mod store;
 mod structure;

@@ -31,7 +31,7 @@ pub(super) fn run(dir: &Path, reference: Option<&str>, folder: Option<&Path>) ->
 
 /// Writes a page for each contract of the project. A file with several roots gets a page for each of them.
 fn all(dir: &Path, folder: &Path) -> Result<Exit, Exit> {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     if let Some(end) = output::refuse_broken(&project) {
         return Err(end);
     }
@@ -90,7 +90,7 @@ fn no_root(reference: &str) -> Exit {
 
 /// Returns the users of a contract, or none if there is no valid project.
 fn users(dir: &Path, reference: &str) -> Vec<String> {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = Project::load(dir, &Environment::offline());
     if project.is_sound() { users_in(&project, reference) } else { Vec::new() }
 }
 

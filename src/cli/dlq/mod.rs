@@ -10,8 +10,8 @@ mod show;
 use std::path::{Path, PathBuf};
 
 use crate::adapter::amqp::Amqp;
+use crate::config::Purpose;
 use crate::config::settings::Broker;
-use crate::config::{Environment, Project};
 use crate::endpoint::{EndpointError, SendError};
 use crate::format::json;
 use crate::message::{Message, Text};
@@ -131,7 +131,10 @@ impl Command {
 }
 
 pub(super) fn run(dir: &Path, command: &Command) -> Exit {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = match broker_session::project(dir, Purpose::Broker) {
+        Ok(project) => project,
+        Err(end) => return end,
+    };
     let Some(plan) = project.plans.iter().find(|plan| plan.name() == command.route()) else {
         return output::no_route(&project, command.route());
     };

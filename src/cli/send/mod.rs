@@ -9,8 +9,8 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use crate::adapter::amqp::Amqp;
+use crate::config::Purpose;
 use crate::config::settings::{Broker, Connection};
-use crate::config::{Environment, Project};
 use crate::contract::Format;
 use crate::endpoint::Adapter;
 use crate::endpoint::settings::parse_duration;
@@ -48,7 +48,10 @@ fn duration(text: &str) -> Result<Duration, String> {
 }
 
 pub(super) fn run(dir: &Path, letter: &Letter) -> Exit {
-    let project = Project::load(dir, &Environment::of_process());
+    let project = match broker_session::project(dir, Purpose::Run) {
+        Ok(project) => project,
+        Err(end) => return end,
+    };
     let Some(plan) = project.plans.iter().find(|plan| plan.name() == letter.route) else {
         return output::no_route(&project, &letter.route);
     };

@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::adapter::amqp::{Amqp, AmqpSettings};
 use crate::adapter::management::Management;
 use crate::config::layers::Layers;
-use crate::diagnostic::{Diagnostic, codes};
+use crate::diagnostic::Diagnostic;
 use crate::route::engine::reply_address::{PATTERN_HINT, is_pattern};
 
 use super::{Broker, InFlight, Queues, Settings, Tls};
@@ -25,9 +25,7 @@ impl Settings {
     pub(super) fn check(&self, layers: &Layers, folder: &Path) -> Vec<Diagnostic> {
         let mut wrong = Vec::new();
         let mut add = |path: &[&str], message: String, hint: &str| {
-            let place = layers.place_of(path);
-            let found = Diagnostic::error(codes::SETTING_INVALID, &place.file, place.span.clone(), message);
-            wrong.push(found.hint(hint));
+            wrong.extend(layers.error(path, message).map(|found| found.hint(hint)));
         };
         if let Broker::Amqp(connection) = &self.broker {
             if let Err(error) = Amqp::new(AmqpSettings { url: connection.url.clone(), ..AmqpSettings::default() }) {

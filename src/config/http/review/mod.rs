@@ -13,8 +13,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::config::layers::Layers;
-use crate::config::{Environment, SETTINGS_FILE, Settings, files};
-use crate::diagnostic::{Diagnostic, SourceFile};
+use crate::config::{Environment, Settings};
+use crate::diagnostic::Diagnostic;
 use crate::route::Plan;
 use crate::route::plan::door::Door;
 
@@ -31,8 +31,7 @@ pub(crate) fn review(
     let (http, mut found) = (&settings.http, Vec::new());
     let doors: Vec<&Door> = plans.iter().filter_map(|plan| plan.door()).collect();
     // Settings and plans keep no places, so their files are parsed again. All settings may be in the environment.
-    let file = files::read(folder, SETTINGS_FILE).unwrap_or_else(|_| SourceFile::new(SETTINGS_FILE, ""));
-    if let Ok(layers) = Layers::read(&file, environment) {
+    if let Some(layers) = Settings::places(folder, environment) {
         let mut root = Section::root(&layers, &mut found);
         let mut at = root.below("http");
         listeners::review(settings, &mut at.below("listeners"));
