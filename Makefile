@@ -1,7 +1,7 @@
 # All commands of the project. The scripts are in scripts/.
 
-.PHONY: bench chaos chaos-cluster chaos-files chaos-requests chaos-webhooks conformance corpora deb demo \
-  hostile-clients install interop jq-differential rabbitmq4 record-release schemathesis test
+.PHONY: bench chaos chaos-cluster chaos-files chaos-requests chaos-streams chaos-webhooks conformance \
+  corpora deb demo hostile-clients install interop jq-differential rabbitmq4 record-release schemathesis test
 
 # Build the program and install it with shell completions: for the current user, or below PREFIX.
 install:
@@ -44,6 +44,10 @@ chaos-requests:
 chaos-files:
 	@trap 'scripts/rabbitmq stop files' EXIT; eval "$$(scripts/rabbitmq start files | scripts/exports)" && \
 	  cargo test --workspace --quiet --test suite -- --ignored --nocapture --test-threads 1 endpoints::file_campaign
+
+# Send 10,000 events to 50 conversations through two instances, under 24 kills of the bus, the broker and Redis.
+chaos-streams:
+	@cargo test --workspace --quiet --test suite -- --ignored --nocapture push::campaign
 
 # Record the state that a release leaves behind, for the upgrade tests: make record-release RELEASE=v0.1.0
 # PROGRAM=target/dist/trunkline

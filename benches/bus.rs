@@ -25,6 +25,8 @@ mod chat;
 mod process;
 #[path = "support/relays.rs"]
 mod relays;
+#[path = "support/streams.rs"]
+mod streams;
 mod support;
 #[path = "support/visitors.rs"]
 mod visitors;
@@ -60,6 +62,7 @@ fn main() {
         [_, "chain", url, queue, participant, ..] => threads.block_on(chain::serve(url, queue, participant)),
         // Only the row of `POST /api/chat`.
         [_, "chat", ..] => threads.block_on(async { chat::measure(&Client::connect().await).await }),
+        [_, "streams", ..] => threads.block_on(async { streams::measure(&Client::connect().await).await }),
         _ => threads.block_on(run()),
     }
 }

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use trunkline_http::callers::{Callers, SettingsError};
-use trunkline_http::rate::Rate;
 
 use crate::adapter::http::{Target, Targets};
 use crate::config::http::Http;
@@ -109,16 +109,29 @@ fn settings(folder: &Path, http: &Http, plans: &[Arc<Plan>], running: Option<&Ga
         let (url, origins, body) = (listener.url.clone(), listener.origins.clone(), listener.limits.body.0);
         Ok::<_, String>((name.clone(), Listener { server, url, origins, body }))
     };
-    let rate =
-        |caller: &crate::config::http::Caller| caller.rate.map(|rate| Rate { events: rate.messages, per: rate.per.0 });
+    if !http.streams.is_empty() {
+        allow_all_files();
+    }
     let by_name = http.callers.iter();
     Ok(Settings {
         listeners: http.listeners.iter().map(listener).collect::<Result<_, _>>()?,
         callers,
-        rates: by_name.clone().filter_map(|(name, caller)| Some((name.clone(), rate(caller)?))).collect(),
+        rates: by_name
+            .clone()
+            .filter_map(|(name, caller)| Some((name.clone(), caller.effective_rate()?.into())))
+            .collect(),
         verify_tokens: by_name
             .filter_map(|(name, caller)| Some((name.clone(), caller.verify_token.clone()?)))
             .collect(),
         documents: super::openapi::documents(http, plans),
+        // The check of the settings has reported their mistakes.
+        push: http.push(&mut |_, _, _| {}),
     })
+}
+
+/// Raises the limit on open files as far as the system allows. Each open stream is a file, and the usual limit is 1024.
+fn allow_all_files() {
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    // The listener logs if it runs out of files.
+    let _kept = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
 }

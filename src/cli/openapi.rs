@@ -49,7 +49,7 @@ fn proofs(http: &Http) -> BTreeMap<String, Vec<Security>> {
         let jwt = caller.jwt.as_ref().map(|jwt| Security::Jwt { issuer: jwt.issuer.clone() });
         let others = [
             (!caller.api_keys.is_empty(), Security::ApiKey),
-            (caller.introspection.is_some(), Security::Token),
+            (caller.introspection.is_some() || caller.visitor.is_some(), Security::Token),
             (caller.certificate.is_some(), Security::Certificate),
             (caller.signature.is_some(), Security::Signature),
             (!caller.from.is_empty(), Security::Address),

@@ -234,7 +234,7 @@ impl Default for Directories {
 impl Settings {
     /// Returns the connectors of all kinds.
     pub(crate) fn connectors(&self) -> Vec<&dyn Connector> {
-        vec![&connector::schedule::Clock, &self.file]
+        vec![&connector::schedule::Clock, &self.file, &self.http]
     }
 
     /// Returns the contracts of a project's files.

@@ -4,6 +4,7 @@
 
 pub mod file;
 pub(crate) mod schedule;
+pub(crate) mod stream;
 
 mod links;
 

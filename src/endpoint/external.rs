@@ -14,6 +14,7 @@ use futures_util::FutureExt;
 use crate::format::json;
 use crate::message::{Message, Text, Value};
 
+use super::store::Store;
 use super::{BoxFuture, EndpointError, Refusal};
 
 /// A system outside the broker.
@@ -91,8 +92,22 @@ pub(crate) trait Driver: Link {
     /// timeout.
     ///
     /// A permanent refusal concerns only this message. A transient one also counts for the circuit breaker.
-    fn exchange(&self, request: Arc<ExternalRequest>, message: Message)
-    -> BoxFuture<'static, Result<Message, Refusal>>;
+    fn exchange(
+        &self,
+        request: Arc<ExternalRequest>,
+        message: Message,
+        host: &Arc<dyn Host>,
+    ) -> BoxFuture<'static, Result<Message, Refusal>>;
+}
+
+/// The running bus, as its drivers see it.
+pub(crate) trait Host: Send + Sync {
+    /// Returns the store, if the bus has one.
+    fn store(&self) -> Option<Arc<dyn Store>>;
+
+    /// Wakes the subscribers of a topic on all instances. Resolves when the broker has confirmed that, or cannot. In the
+    /// latter case, the subscribers wake up later.
+    fn wake<'a>(&'a self, topic: &'a str) -> BoxFuture<'a, ()>;
 }
 
 /// The source of one route.

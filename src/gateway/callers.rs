@@ -43,10 +43,12 @@ pub(super) async fn identify(
     }
 }
 
-/// Counts a request of a caller to a route. Returns `None` if the caller has no rate.
+/// Counts a request of a caller to a route. Each visitor has a quota of their own. Returns `None` if the caller has no
+/// rate.
 pub(super) async fn count(quotas: &Quotas, now: &Now, caller: &Caller, route: &str) -> Option<(Rate, Quota)> {
     let rate = *now.settings.rates.get(&*caller.name)?;
-    Some((rate, quotas.take(&caller.name, route, rate).await))
+    let sender = caller.visitor().map_or_else(|| Arc::clone(&caller.name), |id| format!("{} {id}", caller.name).into());
+    Some((rate, quotas.take(&sender, route, rate).await))
 }
 
 /// Whether the caller has one of the required roles.

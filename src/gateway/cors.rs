@@ -1,8 +1,8 @@
 //! Requests of web pages from other origins (CORS).
 
 use http::header::{
-    ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
-    ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_HEADERS,
+    ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
+    ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_HEADERS,
     ACCESS_CONTROL_REQUEST_METHOD, HeaderValue, ORIGIN, VARY,
 };
 use http::request::Parts;
@@ -17,6 +17,16 @@ use super::answer::empty;
 pub(super) fn allowed(head: &Parts, origins: &[String]) -> Option<HeaderValue> {
     let origin = head.headers.get(ORIGIN)?;
     origins.iter().any(|allowed| allowed == "*" || allowed.as_bytes() == origin.as_bytes()).then(|| origin.clone())
+}
+
+/// Whether the settings name the origin of a request. A `*` does not count.
+pub(super) fn is_listed(head: &Parts, origins: &[String]) -> bool {
+    head.headers.get(ORIGIN).is_some_and(|origin| origins.iter().any(|listed| listed.as_bytes() == origin.as_bytes()))
+}
+
+/// Allows the page to send and receive cookies.
+pub(super) fn allow_cookies(response: &mut Response) {
+    response.headers_mut().insert(ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
 }
 
 /// Answers the question of a browser whether a page may send a request.

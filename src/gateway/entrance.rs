@@ -26,7 +26,7 @@ use super::repeated::{Key, KeyedRequest};
 use super::sender::Sender;
 use super::shares::{Share, Shares};
 use super::table::Found;
-use super::{Door as Entrance, Now, coding, cors, handshake, message, soap};
+use super::{Door as Entrance, Now, coding, cors, handshake, message, push, soap};
 
 /// The path of the OpenAPI document.
 const OPENAPI: &str = "/openapi.json";
@@ -40,9 +40,11 @@ pub(super) async fn enter(entrance: &Entrance, now: &Now, mut request: Request, 
     };
     let origin = cors::allowed(&request.head, &listener.origins);
     let table = now.tables.get(&entrance.listener);
-    let mut response = match table.and_then(|table| table.service(request.head.uri.path())) {
-        Some(service) => Box::pin(service.answer(entrance, now, &mut request, access)).await,
-        None => route(entrance, now, &mut request, access).await,
+    let pushed = push::answer(entrance, now, &mut request, access).await;
+    let mut response = match (pushed, table.and_then(|table| table.service(request.head.uri.path()))) {
+        (Some(response), _) => response,
+        (None, Some(service)) => Box::pin(service.answer(entrance, now, &mut request, access)).await,
+        (None, None) => route(entrance, now, &mut request, access).await,
     };
     if let Some(origin) = origin {
         cors::allow(&mut response, origin);
@@ -146,6 +148,9 @@ pub(super) async fn accept(
             Identified::NeedsBody => return refuse(deny(Denied::Unidentified("no proof".to_owned()), access)),
         },
     };
+    if push::is_foreign(&caller, &values) {
+        return refuse(problem(StatusCode::FORBIDDEN, "A visitor may use only their own conversation"));
+    }
     if let Some(response) = handshake::challenge(request, now, &caller, &body) {
         return Ok(response);
     }
@@ -259,19 +264,19 @@ async fn admit(
     if !has_role(door, &caller) {
         return refuse(problem(StatusCode::FORBIDDEN, "The caller may not use this path"));
     }
-    match count(&entrance.shared.quotas, now, &caller, plan.name()).await {
-        Some((rate, quota @ Quota { retry_after: Some(wait), .. })) => {
-            let mut response = problem(StatusCode::TOO_MANY_REQUESTS, "The caller has sent too many requests");
-            limits(&mut response, rate, quota);
-            response.headers_mut().insert(RETRY_AFTER, seconds(wait).into());
-            refuse(response)
-        }
-        Some((rate, quota)) => {
-            access.quota = Some((rate, quota));
-            Ok(caller)
-        }
-        None => Ok(caller),
+    if let Some((rate, quota)) = count(&entrance.shared.quotas, now, &caller, plan.name()).await {
+        within_quota(rate, quota, access)?;
     }
+    Ok(caller)
+}
+
+/// Refuses a request that exceeds its rate.
+pub(super) fn within_quota(rate: Rate, quota: Quota, access: &mut Access) -> Result<(), Refused> {
+    access.quota = Some((rate, quota));
+    let Some(wait) = quota.retry_after else { return Ok(()) };
+    let mut response = problem(StatusCode::TOO_MANY_REQUESTS, "The caller has sent too many requests");
+    response.headers_mut().insert(RETRY_AFTER, seconds(wait).into());
+    refuse(response)
 }
 
 /// Tells the caller its rate limit.

@@ -14,6 +14,7 @@ mod entrance;
 mod handshake;
 mod large;
 mod message;
+pub(crate) mod push;
 mod quotas;
 mod repeated;
 mod sender;
@@ -28,6 +29,7 @@ use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 use std::time::Duration;
 
 use http::StatusCode;
+use tokio_util::sync::CancellationToken;
 use trunkline_http::BoxFuture;
 use trunkline_http::callers::Callers;
 use trunkline_http::rate::Rate;
@@ -40,6 +42,7 @@ use crate::runtime::Inlet;
 use crate::telemetry::http::Access;
 
 use large::LargeBodies;
+pub use push::Push;
 use quotas::Quotas;
 use shares::Shares;
 use table::Table;
@@ -72,6 +75,8 @@ pub struct Settings {
     pub verify_tokens: BTreeMap<String, String>,
     /// The OpenAPI document of each listener.
     pub documents: BTreeMap<String, Document>,
+    /// The paths of streams and visitors.
+    pub push: Push,
 }
 
 /// The gateway cannot listen.
@@ -91,7 +96,7 @@ pub struct Gateway {
 /// The state of all listeners.
 struct Shared {
     inlet: Inlet,
-    /// The store for idempotency keys.
+    /// The store for idempotency keys and streams.
     store: Option<Arc<dyn Store>>,
     quotas: Quotas,
     large: LargeBodies,
@@ -102,13 +107,15 @@ struct Shared {
 struct Now {
     settings: Settings,
     tables: BTreeMap<String, Table>,
+    /// Cancelled by the next reload, which may withdraw the permission for an open stream.
+    replaced: CancellationToken,
 }
 
 impl Now {
     fn new(settings: Settings, plans: &[Arc<Plan>]) -> Arc<Self> {
         let table = |name: &String| (name.clone(), Table::new(name, plans));
         let tables = settings.listeners.keys().map(table).collect();
-        Arc::new(Self { settings, tables })
+        Arc::new(Self { settings, tables, replaced: CancellationToken::new() })
     }
 }
 
@@ -141,14 +148,17 @@ impl Gateway {
         self.servers.get(listener).map(Server::address)
     }
 
-    /// Uses other routes, callers and certificates from now on. The addresses of the listeners stay.
+    /// Uses other routes, callers and certificates from now on. The addresses of the listeners stay. Open streams end,
+    /// and their clients resume.
     pub fn reload(&self, settings: Settings, plans: &[Arc<Plan>]) {
         for (name, server) in &self.servers {
             if let Some(listener) = settings.listeners.get(name) {
                 server.set_tls(listener.server.tls.clone());
             }
         }
-        *self.shared.now.write().unwrap_or_else(PoisonError::into_inner) = Now::new(settings, plans);
+        let (before, now) = (self.shared.now(), Now::new(settings, plans));
+        *self.shared.now.write().unwrap_or_else(PoisonError::into_inner) = now;
+        before.replaced.cancel();
         self.shared.inlet.retain(|queue| plans.iter().any(|plan| plan.queue() == queue));
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use trunkline_http::callers::{Caller, Callers};
-use trunkline_http::server::Request;
+use trunkline_http::server::{Peer, Request};
 use trunkline_http::signature;
 
 use crate::endpoint::SHORT_STRING;
@@ -33,13 +33,18 @@ pub(super) struct Sender {
     topic: Option<String>,
 }
 
+/// Returns the value of `$caller`.
+pub(super) fn value_of(caller: &Caller, peer: &Peer) -> Value {
+    let claims = json::read_text(&caller.claims.to_string(), &Limits::default()).ok();
+    caller::value(&caller.name, &caller.roles, claims, &peer.address.to_string())
+}
+
 impl Sender {
     pub(super) fn new(route: &str, caller: &Caller, callers: &Callers, request: &Request, body: &[u8]) -> Self {
         let delivery_id = caller.delivery_id.as_deref().filter(|id| !id.is_empty());
         // The ids of some senders are not unique, so their scheme appends the digest of the body.
         let parts = delivery_id.and_then(|id| id.rsplit_once(':'));
         let fitting = |id: &str| if id.len() <= SHORT_STRING { id.to_owned() } else { digest(id.as_bytes()) };
-        let claims = json::read_text(&caller.claims.to_string(), &Limits::default()).ok();
         // Shopify gives one event id to all webhooks that the same action causes.
         let is_shopify = || callers.sender(&caller.name) == Some(signature::Sender::Shopify);
         let topic = request.head.headers.get("x-shopify-topic").filter(|_| is_shopify());
@@ -48,7 +53,7 @@ impl Sender {
             name: Arc::clone(&caller.name),
             scope: Scope::new(route, &caller.name, &caller.claims),
             is_user: caller.claims.as_object().is_some_and(|claims| !claims.is_empty()),
-            value: caller::value(&caller.name, &caller.roles, claims, &request.peer.address.to_string()),
+            value: value_of(caller, &request.peer),
             delivery_id: delivery_id.map(fitting),
             former_id: parts.filter(|(_, end)| *end == digest(body)).map(|(id, _)| id.to_owned()),
         }

@@ -23,6 +23,7 @@ use super::status::{Report, RouteStatus};
 use super::supervisor::Shared;
 use super::tap::Tap;
 use super::threads::Executors;
+use super::wakeups;
 
 /// The time that the session has to close.
 const CLOSE_DEADLINE: Duration = Duration::from_secs(5);
@@ -102,6 +103,7 @@ impl Bus {
             let _stopped = stop.run_until_cancelled(depths::watch(shared)).await;
         };
         handle.routes.spawn_on(watch, &handle.shared.executors.routes);
+        handle.routes.spawn(wakeups::run(Arc::clone(&handle.shared)));
         handle
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 
-use crate::endpoint::external::Driver;
+use crate::endpoint::external::{Driver, Host};
 use crate::endpoint::{BoxFuture, ExternalRequest, Refusal, System};
 use crate::message::{Class, Kind, Message};
 use crate::route::engine::target::Destination;
@@ -53,9 +53,10 @@ impl Drivers {
         request: &Arc<ExternalRequest>,
         message: Message,
         timeout: Duration,
+        host: &Arc<dyn Host>,
     ) -> BoxFuture<'static, Result<Message, Refusal>> {
         let driver = self.0.get(&request.operation.system).map(|slot| Arc::clone(&slot.driver()));
-        let exchange = driver.map(|driver| driver.exchange(Arc::clone(request), message));
+        let exchange = driver.map(|driver| driver.exchange(Arc::clone(request), message, host));
         let request = Arc::clone(request);
         Box::pin(async move {
             let Some(exchange) = exchange else {
@@ -76,6 +77,7 @@ mod tests {
     use std::future::{pending, ready};
 
     use crate::endpoint::external::Link;
+    use crate::endpoint::store::Store;
     use crate::endpoint::{EndpointError, ExternalOperation};
 
     use super::*;
@@ -94,7 +96,12 @@ mod tests {
     }
 
     impl Driver for Scripted {
-        fn exchange(&self, _: Arc<ExternalRequest>, _: Message) -> BoxFuture<'static, Result<Message, Refusal>> {
+        fn exchange(
+            &self,
+            _: Arc<ExternalRequest>,
+            _: Message,
+            _: &Arc<dyn Host>,
+        ) -> BoxFuture<'static, Result<Message, Refusal>> {
             let behavior = self.1;
             Box::pin(async move {
                 match behavior {
@@ -103,6 +110,18 @@ mod tests {
                     body => Ok(Message { body: body.into(), ..Message::default() }),
                 }
             })
+        }
+    }
+
+    struct NoHost;
+
+    impl Host for NoHost {
+        fn store(&self) -> Option<Arc<dyn Store>> {
+            None
+        }
+
+        fn wake<'a>(&'a self, _: &'a str) -> BoxFuture<'a, ()> {
+            Box::pin(ready(()))
         }
     }
 
@@ -117,7 +136,7 @@ mod tests {
     async fn send(drivers: &Drivers, is_repeatable: bool) -> Result<Message, Refusal> {
         let request =
             Arc::new(ExternalRequest { operation: operation(), arguments: Default::default(), is_repeatable });
-        drivers.exchange(&request, Message::default(), Duration::from_secs(1)).await
+        drivers.exchange(&request, Message::default(), Duration::from_secs(1), &(Arc::new(NoHost) as _)).await
     }
 
     #[tokio::test(start_paused = true)]

@@ -16,6 +16,7 @@ use super::backoff::Backoff;
 use super::inlet_queue::InletQueue;
 use super::ports::new_id;
 use super::supervisor::{Broker, Shared};
+use super::wakeups::{Subscription, Wakeups};
 
 /// The reason why a message was not accepted, or has no reply.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -38,6 +39,7 @@ pub enum InletError {
 #[derive(Clone)]
 pub struct Inlet {
     connected: watch::Receiver<Option<Arc<Connected>>>,
+    wakeups: Arc<Wakeups>,
 }
 
 /// The inlet on a live session.
@@ -61,7 +63,7 @@ impl Inlet {
     /// Returns an inlet, and the task that keeps it connected.
     pub(super) fn new(shared: Arc<Shared>) -> (Self, impl Future<Output = ()> + Send + 'static) {
         let (sender, connected) = watch::channel(None);
-        (Self { connected }, run(shared, sender))
+        (Self { connected, wakeups: Arc::clone(&shared.wakeups) }, run(shared, sender))
     }
 
     /// Whether there is a connection to the broker.
@@ -77,6 +79,11 @@ impl Inlet {
     /// Returns the signer whose seals the routes accept.
     pub(crate) fn signer(&self) -> Result<Arc<Signer>, InletError> {
         self.connected().map(|connected| Arc::clone(&connected.signer))
+    }
+
+    /// Subscribes to the wake-ups that the routes of all instances send for a topic.
+    pub(crate) fn subscribe(&self, topic: &str) -> Subscription {
+        self.wakeups.subscribe(topic)
     }
 
     /// Waits until messages can be accepted.

@@ -42,6 +42,7 @@ mod tap;
 mod threads;
 mod key_queue;
 mod versions;
+mod wakeups;
 mod compiled_route;
 
 #[cfg(test)]
@@ -60,3 +61,4 @@ pub use signals::{Action, Signals};
 pub use status::{BrokerReport, Report, RouteReport, State};
 pub use tap::{Event, Tap, What};
 pub use threads::{Executors, LARGE, Threads};
+pub(crate) use wakeups::Subscription;

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant, SystemTime};
 use tokio::sync::watch;
 use uuid::Uuid;
 
+use crate::endpoint::external::Host;
 use crate::endpoint::store::{Change, Claim, Key, Name, Record, WhenFull};
 use crate::endpoint::{Address, BoxFuture, BrokerAddress, Connector, Refusal, Sink};
 use crate::message::{Class, Failure, Kind, Message, Properties, Stage, Text};
@@ -28,6 +29,7 @@ pub(super) struct LivePorts {
     /// The connections to HTTP targets.
     pub(super) connector: Arc<dyn Connector>,
     pub(super) drivers: Drivers,
+    pub(super) host: Arc<dyn Host>,
     pub(super) keys: Keys,
     pub(super) signer: Arc<Signer>,
     pub(super) status: Arc<RouteStatus>,
@@ -187,9 +189,8 @@ impl Ports for LivePorts {
             Address::Http(request) => {
                 self.exchange(to, message, asker, |message| self.connector.exchange(request, message, timeout))
             }
-            Address::External(request) => {
-                self.exchange(to, message, asker, |message| self.drivers.exchange(request, message, timeout))
-            }
+            Address::External(request) => self
+                .exchange(to, message, asker, |message| self.drivers.exchange(request, message, timeout, &self.host)),
         }
     }
 

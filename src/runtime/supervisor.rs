@@ -7,8 +7,9 @@ use std::time::{Duration, Instant};
 use futures_util::FutureExt;
 use tokio_util::sync::CancellationToken;
 
+use crate::endpoint::external::Host;
 use crate::endpoint::store::Store;
-use crate::endpoint::{Adapter, Connector, EndpointError, Session, Source};
+use crate::endpoint::{Adapter, BoxFuture, Connector, EndpointError, Session, Source};
 use crate::route::ports::signer::Signer;
 use crate::telemetry::events;
 
@@ -33,6 +34,7 @@ use super::status::{Of, RouteStatus, State, Status};
 use super::steady_clock::SteadyClock;
 use super::tap::Tap;
 use super::threads::Executors;
+use super::wakeups::Wakeups;
 
 /// The time after which a route counts as healthy, so that its next failure starts with the shortest delay.
 pub(super) const WELL: Duration = Duration::from_secs(5);
@@ -62,10 +64,21 @@ pub(super) struct Shared {
     pub(super) executors: Executors,
     pub(super) status: Status,
     pub(super) tap: Tap,
+    pub(super) wakeups: Arc<Wakeups>,
     pub(super) stop: CancellationToken,
     pub(super) declarations: Declarations,
     /// The addresses that lead to a route, as of the last reload.
     pub(super) readers: tokio::sync::watch::Sender<Readers>,
+}
+
+impl Host for Shared {
+    fn store(&self) -> Option<Arc<dyn Store>> {
+        self.store.clone()
+    }
+
+    fn wake<'a>(&'a self, topic: &'a str) -> BoxFuture<'a, ()> {
+        Box::pin(self.wakeups.wake(topic))
+    }
 }
 
 impl Shared {
@@ -82,6 +95,7 @@ impl Shared {
             executors,
             status,
             tap: Tap::default(),
+            wakeups: Arc::default(),
             stop: CancellationToken::new(),
             declarations: Declarations::default(),
             readers: tokio::sync::watch::Sender::default(),
@@ -166,7 +180,11 @@ pub(super) async fn supervise(shared: Arc<Shared>, route: Route) {
 
 /// Runs a route on one session. Returns the number of messages that the broker keeps. Stopping the route is not an
 /// error.
-async fn attempt(shared: &Shared, route: &Route, last: &mut Option<Weak<dyn Session>>) -> Result<usize, EndpointError> {
+async fn attempt(
+    shared: &Arc<Shared>,
+    route: &Route,
+    last: &mut Option<Weak<dyn Session>>,
+) -> Result<usize, EndpointError> {
     let Route { compiled, status, stop, before, drivers } = route;
     let Broker { adapter, signer } = shared.broker();
     let bytes = compiled.prefetch_bytes().unwrap_or(shared.settings.in_flight_bytes);
@@ -207,6 +225,7 @@ async fn attempt(shared: &Shared, route: &Route, last: &mut Option<Weak<dyn Sess
         caller: caller.clone(),
         connector,
         drivers,
+        host: Arc::clone(shared) as _,
         keys,
         signer,
         status: Arc::clone(&status),

@@ -34,7 +34,7 @@ pub struct Executors {
 
 impl Executors {
     /// Uses the current runtime for everything.
-    pub(super) fn here() -> Self {
+    pub(crate) fn here() -> Self {
         Self { routes: Handle::current(), runs: Handle::current(), spread: true }
     }
 

@@ -11,3 +11,4 @@ pub mod one_line;
 pub mod rate_limit;
 pub(crate) mod source;
 pub(crate) mod store;
+pub(crate) mod stream;

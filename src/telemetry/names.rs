@@ -86,6 +86,8 @@ pub const STATUS: &str = "status";
 pub const ADAPTER: &str = "adapter";
 /// The kind of a source, such as `file`.
 pub const SOURCE: &str = "source";
+/// A stream of events, by its name in the settings.
+pub const STREAM: &str = "stream";
 
 metrics_table! {
     BUILD_INFO = "trunkline_build_info", Gauge, Count, [VERSION], "Always 1; the label has the version of the bus.";
@@ -122,6 +124,10 @@ metrics_table! {
     CALLS_PENDING = "trunkline_calls_pending", Gauge, Count, [ROUTE], "Requests that wait for their reply.";
     HTTP_REQUESTS = "trunkline_http_requests_total", Counter, Count, [ROUTE, CALLER, STATUS], "HTTP requests of callers, by route, caller and status code. The route is empty if there is nothing at the path.";
     HTTP_DURATION = "trunkline_http_duration_seconds", Histogram, Seconds, [ROUTE], "Time from the headers of an HTTP request to its response.";
+    STREAM_EVENTS = "trunkline_stream_events_total", Counter, Count, [STREAM, OUTCOME], "Events that routes have sent to a stream, by outcome: `stored`, `duplicate` (stored before) or `refused` (no room).";
+    STREAM_FILLED = "trunkline_stream_filled_ratio", Gauge, Count, [STREAM], "Reserved part of a stream's `bytes` when this instance last needed room: 1 is full.";
+    STREAM_READERS = "trunkline_stream_readers", Gauge, Count, [STREAM], "Open responses with the events of a stream.";
+    STREAM_GAPS = "trunkline_stream_gaps_total", Counter, Count, [STREAM], "Number of times that a reader got the event `gap`, because its cursor had expired or was unknown.";
     SOURCE_UP = "trunkline_source_up", Gauge, Count, [ROUTE, SOURCE], "1 while a source such as `file` or `schedule` works or leaves the work to another instance, else 0.";
     SOURCE_ITEMS = "trunkline_source_items_total", Counter, Count, [ROUTE, SOURCE, OUTCOME], "Items of a source, by outcome: `published` (a confirmed message), `rejected` (set aside, such as a file in `failed/`) or `skipped` (left out as the route says).";
     BREAKER_STATE = "trunkline_breaker_state", Gauge, Count, [ROUTE, ENDPOINT], "The circuit breaker of an endpoint: 0 closed, 1 half open (a few messages test it), 2 open (messages that need it wait).";

@@ -47,6 +47,7 @@ mod order;
 mod parts;
 mod pressure;
 mod program;
+mod push;
 mod raw;
 mod redis;
 mod reference;

@@ -11,21 +11,31 @@ macro_rules! file {
         ($path, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/", $path)))
     };
 }
+/// The folder of the chat, a project that builds on the example integration.
+const CHAT: &str = "examples/chat/";
 /// The name of the HTTP listener.
 pub const LISTENER: &str = "main";
 
 /// Returns the HTTP settings. The environment can override them.
-pub fn http(environment: &Environment) -> Result<Http, Vec<Diagnostic>> {
-    let (path, text) = file!("trunkline.yaml");
-    Settings::read(&SourceFile::new(path, text), environment, Path::new(".")).map(|settings| settings.http)
+pub fn http(environment: &Environment, with_chat: bool) -> Result<Http, Vec<Diagnostic>> {
+    let read = |(path, text): (&str, &str), environment: &Environment| {
+        Settings::read(&SourceFile::new(path, text), environment, Path::new(".")).map(|settings| settings.http)
+    };
+    let mut http = read(file!("trunkline.yaml"), environment)?;
+    if with_chat {
+        let chat = read(file!("examples/chat/trunkline.yaml"), &Environment::default())?;
+        http.callers.extend(chat.callers);
+        http.streams.extend(chat.streams);
+    }
+    Ok(http)
 }
 
 /// Returns the files in the form in which a project's folder is read.
-pub fn sources() -> Sources {
+pub fn sources(with_chat: bool) -> Sources {
     let mut sources = Sources::default();
-    for (path, text) in FILES {
+    for (path, text) in FILES.iter().chain(if with_chat { CHAT_FILES } else { &[] }) {
         let file = SourceFile::new(*path, *text);
-        match path.split_once('/') {
+        match path.trim_start_matches(CHAT).split_once('/') {
             Some(("routes", below)) => drop(sources.routes.insert(below.trim_end_matches(".yaml").to_owned(), file)),
             Some(("transforms", below)) => {
                 drop(sources.transforms.insert(below.trim_end_matches(".yaml").to_owned(), file));
@@ -73,6 +83,20 @@ const FILES: &[(&str, &str)] = &[
     file!("schemas/shop/order-event.json"),
 ];
 
+/// Path and text of each file of the chat.
+const CHAT_FILES: &[(&str, &str)] = &[
+    file!("examples/chat/routes/web/notices.yaml"),
+    file!("examples/chat/routes/web/turn.yaml"),
+    file!("examples/chat/schemas/web/message.json"),
+    file!("examples/chat/schemas/web/orders.json"),
+    file!("examples/chat/schemas/web/reply.json"),
+    file!("examples/chat/transforms/web/answer.yaml"),
+    file!("examples/chat/transforms/web/apology.yaml"),
+    file!("examples/chat/transforms/web/help.yaml"),
+    file!("examples/chat/transforms/web/notice.yaml"),
+    file!("examples/chat/transforms/web/question.yaml"),
+];
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
@@ -96,8 +120,10 @@ mod tests {
         let mut found = BTreeSet::new();
         for folder in ["routes", "transforms", "schemas"] {
             walk(root, folder, &mut found);
+            walk(root, &format!("{}{folder}", super::CHAT), &mut found);
         }
-        let held: BTreeSet<String> = super::FILES.iter().map(|(path, _)| (*path).to_owned()).collect();
+        let held: BTreeSet<String> =
+            super::FILES.iter().chain(super::CHAT_FILES).map(|(path, _)| (*path).to_owned()).collect();
         assert_eq!(held, found);
     }
 }

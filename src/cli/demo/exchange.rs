@@ -2,14 +2,15 @@
 
 use std::net::SocketAddr;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::try_join_all;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use crate::endpoint::{EndpointError, Session};
-use crate::message::Text;
+use crate::endpoint::{BrokerAddress, EndpointError, Session, Sink};
+use crate::message::{Message, Text};
 use crate::runtime::Signals;
 
 use super::ledger::Ledger;
@@ -20,6 +21,8 @@ use super::{Error, Options, PROGRESS_TIMEOUT, web};
 
 /// Interval between messages, slow enough for people to follow.
 const PACE: Duration = Duration::from_millis(10);
+/// The time between the question of a visitor and the shipment notice.
+const PACKING: Duration = Duration::from_secs(3);
 
 /// The running bus as its participants reach it.
 pub struct Stage<'a> {
@@ -29,13 +32,15 @@ pub struct Stage<'a> {
     pub dead_letter_queues: Vec<Text>,
     /// The address of the HTTP gateway.
     pub gateway: SocketAddr,
+    /// The address of the web page with the chat.
+    pub shop: String,
     /// The messages that participants have received.
     pub sights: (mpsc::Sender<Seen>, mpsc::Receiver<Seen>),
 }
 
 /// Sends all messages, and waits until each has arrived or the time limit expires. Returns whether all have arrived.
 pub async fn play(stage: Stage<'_>, options: &Options, screen: &mut Screen) -> Result<bool, Error> {
-    let Stage { session, dead_letter_queues, gateway, sights: (seen, mut sights) } = stage;
+    let Stage { session, dead_letter_queues, gateway, shop, sights: (seen, mut sights) } = stage;
     let inboxes = INBOXES.iter().map(|(queue, _, _, who)| (Text::borrowed(queue), *who));
     let dead = dead_letter_queues.into_iter().map(|queue| (queue, Who::DeadLetters));
     let attending = inboxes.chain(dead).map(|(queue, who)| participants::attend(session, queue, who, seen.clone()));
@@ -83,16 +88,29 @@ pub async fn play(stage: Stage<'_>, options: &Options, screen: &mut Screen) -> R
     screen.summary(&ledger);
     if options.stay {
         let mut signals = Signals::listen()?;
-        screen.stay(gateway);
+        screen.stay(gateway, &shop);
         loop {
             tokio::select! {
                 _ = signals.next() => break,
-                Some(seen) = sights.recv() => screen.seen(&seen),
+                Some(seen) = sights.recv() => {
+                    screen.seen(&seen);
+                    if let Some(notice) = script::notice_for(&seen) {
+                        tokio::spawn(ship(Arc::clone(&sink), notice));
+                    }
+                }
                 ended = &mut attending => return Err(ended.err().unwrap_or_else(gone).into()),
             }
         }
     }
     Ok(ledger.is_balanced())
+}
+
+/// Sends a shipment notice after a pause.
+async fn ship(sink: Arc<dyn Sink>, notice: Message) {
+    tokio::time::sleep(PACKING).await;
+    let to = BrokerAddress { exchange: Text::borrowed("erp"), routing_key: Text::borrowed("shipment.notice") };
+    // The demo may have ended.
+    let _ended = sink.send(&to, notice).await;
 }
 
 fn gone() -> EndpointError {

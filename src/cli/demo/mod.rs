@@ -10,6 +10,7 @@ mod ledger;
 mod participants;
 mod screen;
 mod script;
+mod shop;
 mod story;
 mod web;
 
@@ -19,18 +20,24 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 
+use crate::adapter::store::FileStore;
 use crate::config::settings::Broker;
 use crate::config::{Environment, Project, Settings};
+use crate::endpoint::store::Store;
 use crate::endpoint::{Adapter, EndpointError};
-use crate::runtime::{Bus, Connections};
+use crate::runtime::{Bus, Connections, Executors, erased};
 
 use super::{Exit, gateway, output, reload, run};
 
 use exchange::Stage;
 use screen::Screen;
+use shop::Shop;
 
 /// Time limit for the start of the routes, and for the last message to arrive.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The limits of the temporary store: the number of keys, and the bytes of records.
+const STORE: (u64, u64) = (100_000, 1 << 30);
 
 /// The options of the command.
 pub(super) struct Options {
@@ -40,7 +47,7 @@ pub(super) struct Options {
     pub(super) messages: usize,
     /// Whether to show every message.
     pub(super) verbose: bool,
-    /// Whether the bus keeps running.
+    /// Whether the bus keeps running, and serves the chat.
     pub(super) stay: bool,
 }
 
@@ -66,7 +73,7 @@ impl Error {
 }
 
 pub(super) fn run(folder: &Path, options: &Options) -> Exit {
-    let mut settings = match settings(folder) {
+    let mut settings = match settings(folder, options.stay) {
         Ok(settings) => settings,
         Err(wrong) => {
             output::diagnostics(&wrong);
@@ -80,7 +87,7 @@ pub(super) fn run(folder: &Path, options: &Options) -> Exit {
         // Only people need a fixed port, and another program may use it.
         settings.http.listeners.values_mut().for_each(|listener| listener.listen.set_port(0));
     }
-    let project = Project::compile(settings, &example::sources(), Vec::new());
+    let project = Project::compile(settings, &example::sources(options.stay), Vec::new());
     if let Some(end) = output::refuse_broken(&project) {
         return end;
     }
@@ -100,9 +107,14 @@ pub(super) fn run(folder: &Path, options: &Options) -> Exit {
 }
 
 /// Returns the settings of the folder, with the HTTP settings of the example.
-fn settings(folder: &Path) -> Result<Settings, Vec<crate::diagnostic::Diagnostic>> {
+fn settings(folder: &Path, with_chat: bool) -> Result<Settings, Vec<crate::diagnostic::Diagnostic>> {
     let environment = Environment::of_process();
-    Ok(Settings { http: example::http(&environment)?, ..Settings::load(folder, &environment)? })
+    Ok(Settings { http: example::http(&environment, with_chat)?, ..Settings::load(folder, &environment)? })
+}
+
+fn temporary_store(folder: &Path) -> std::io::Result<Arc<dyn Store>> {
+    let (keys, bytes) = STORE;
+    Ok(Arc::new(FileStore::open(&folder.join("store.redb"), keys, bytes).map_err(std::io::Error::other)?))
 }
 
 async fn show(
@@ -123,11 +135,17 @@ async fn show(
     let session = adapter.open().await?;
     session.declare(&participants::topology()).await?;
 
+    let shop = Shop::start().await?;
+    project.settings.http.listeners.values_mut().for_each(|listener| listener.origins.push(shop.origin()));
+    let state = options.stay.then(tempfile::tempdir).transpose()?;
+    let store = state.as_ref().map(|state| temporary_store(state.path())).transpose()?;
+
     let (http, plans) = (&project.settings.http, &project.plans);
     let mut running = gateway::Running::new(folder, http).map_err(Error::Http)?;
-    let connections = Connections { adapter, store: None, connector: running.connector() };
-    let mut bus = Bus::start_with(plans.iter().cloned(), connections, run::bounds(&project.settings));
-    running.listen(folder, http, plans, &mut bus, None).await.map_err(Error::Http)?;
+    let connections = Connections { adapter, store: store.clone(), connector: running.connector() };
+    let (routes, links) = (erased(plans.iter().cloned()), project.links(folder).map_err(Error::Http)?);
+    let mut bus = Bus::start_all(Executors::here(), routes, connections, links, run::bounds(&project.settings));
+    running.listen(folder, http, plans, &mut bus, store).await.map_err(Error::Http)?;
     let ready = async { tokio::join!(bus.ready(), running.ready()) };
     if tokio::time::timeout(PROGRESS_TIMEOUT, ready).await.is_err() {
         let reason = format!("the routes did not start within {PROGRESS_TIMEOUT:?}");
@@ -135,8 +153,9 @@ async fn show(
     }
     let gateway =
         running.address(example::LISTENER).ok_or_else(|| Error::Http("there is no HTTP listener".to_owned()))?;
+    shop.open(gateway);
     let dead_letter_queues = plans.iter().map(|plan| plan.dead_letter_address().routing_key).collect();
-    let stage = Stage { session: session.as_ref(), dead_letter_queues, gateway, sights };
+    let stage = Stage { session: session.as_ref(), dead_letter_queues, gateway, shop: shop.origin(), sights };
     let result = exchange::play(stage, options, &mut screen).await;
     running.stop(project.settings.shutdown.deadline.0).await;
     bus.shutdown().await;

@@ -104,7 +104,7 @@ pub fn text(message: &Message) -> String {
 }
 
 /// Returns the content of the first element with this local name. A text search is enough for the ERP's own documents.
-fn content<'a>(xml: &'a str, local: &str) -> Option<&'a str> {
+pub fn content<'a>(xml: &'a str, local: &str) -> Option<&'a str> {
     let (_, rest) = xml.split_once(&format!("{local}>"))?;
     rest.split('<').next()
 }

@@ -120,9 +120,10 @@ impl Screen {
     }
 
     /// Shows how to ask the running bus. From now on, each message is shown.
-    pub fn stay(&mut self, gateway: SocketAddr) {
+    pub fn stay(&mut self, gateway: SocketAddr, shop: &str) {
         self.verbose = true;
-        anstream::println!("\nThe bus keeps running until Ctrl-C. Ask it for an order from another terminal:\n");
+        anstream::println!("\nThe bus keeps running until Ctrl-C. Chat with it in a browser:\n\n{shop}/\n");
+        anstream::println!("Or ask it for an order from another terminal:\n");
         anstream::println!("curl http://{gateway}/api/chat -H 'content-type: application/json' -d '{QUESTION}'\n");
     }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use crate::endpoint::BrokerAddress;
 use crate::message::{Message, Properties, Text};
 
-use super::participants::Who;
+use super::participants::{Seen, Who, content, text};
 
 /// The expected outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -133,10 +133,21 @@ fn lead(number: usize) -> Sending {
     good(Who::Chat, queue("chat.leads"), message(JSON, body), Expected::Delivery)
 }
 
+/// Returns the shipment notice that follows a question about an order, if the ERP has received one.
+pub fn notice_for(seen: &Seen) -> Option<Message> {
+    let question = (seen.queue == "demo.erp.status").then(|| text(&seen.message))?;
+    let (customer, _) = question.split_once("Customer id=\"")?.1.split_once('"')?;
+    Some(message(XML, notice_to(customer, "W", content(&question, "OrderNumber")?)))
+}
+
 fn notice(order: &str) -> String {
+    notice_to("C-0815", "M", order)
+}
+
+fn notice_to(customer: &str, channel: &str, order: &str) -> String {
     format!(
         r#"<?xml version="1.0" encoding="UTF-8"?>
-<d:ShipmentNotice complete="true" xmlns:d="urn:juniper:erp:shipment:1" xmlns:c="urn:juniper:erp:common:1"><d:Header version="1.4"><c:DocumentId>SN-1</c:DocumentId><c:CreatedAt>2026-11-20T16:05:10Z</c:CreatedAt><c:Sender>ERP</c:Sender></d:Header><d:OrderNumber>{order}</d:OrderNumber><d:Customer id="C-0815"/><d:Channel>M</d:Channel><d:ShippedAt>2026-11-20T16:05:00Z</d:ShippedAt><d:ExpectedDate>2026-11-23</d:ExpectedDate><d:ShipTo><c:Name>Ida Brandt</c:Name><c:Street>Hauptweg 7</c:Street><c:PostalCode>01067</c:PostalCode><c:City>Dresden</c:City><c:Country>DE</c:Country></d:ShipTo><d:Parcel number="1"><d:Carrier>DHL</d:Carrier><d:TrackingNumber>0034</d:TrackingNumber><d:Weight unit="KGM">7.250</d:Weight><d:Content><d:Article>007-4410-B</d:Article><d:Description>Oak shelf</d:Description><d:Quantity unit="C62">3</d:Quantity><d:Serials>A1 A2 A3</d:Serials></d:Content></d:Parcel></d:ShipmentNotice>"#
+<d:ShipmentNotice complete="true" xmlns:d="urn:juniper:erp:shipment:1" xmlns:c="urn:juniper:erp:common:1"><d:Header version="1.4"><c:DocumentId>SN-1</c:DocumentId><c:CreatedAt>2026-11-20T16:05:10Z</c:CreatedAt><c:Sender>ERP</c:Sender></d:Header><d:OrderNumber>{order}</d:OrderNumber><d:Customer id="{customer}"/><d:Channel>{channel}</d:Channel><d:ShippedAt>2026-11-20T16:05:00Z</d:ShippedAt><d:ExpectedDate>2026-11-23</d:ExpectedDate><d:ShipTo><c:Name>Ida Brandt</c:Name><c:Street>Hauptweg 7</c:Street><c:PostalCode>01067</c:PostalCode><c:City>Dresden</c:City><c:Country>DE</c:Country></d:ShipTo><d:Parcel number="1"><d:Carrier>DHL</d:Carrier><d:TrackingNumber>0034</d:TrackingNumber><d:Weight unit="KGM">7.250</d:Weight><d:Content><d:Article>007-4410-B</d:Article><d:Description>Oak shelf</d:Description><d:Quantity unit="C62">3</d:Quantity><d:Serials>A1 A2 A3</d:Serials></d:Content></d:Parcel></d:ShipmentNotice>"#
     )
 }
 

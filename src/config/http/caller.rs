@@ -4,16 +4,16 @@ use std::path::Path;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use trunkline_http::callers::{self, ProviderOptions, introspection, jwt};
+use trunkline_http::callers::{self, ProviderOptions, introspection, jwt, visitor};
 use trunkline_http::signature::{Description, Scheme};
 
 use crate::config::units::Duration;
 
 use super::egress::{ProviderTls, egress};
-use super::{Rate, claim_path};
+use super::{Rate, Visitor, claim_path};
 
-/// A caller. It needs one of the proofs `api_keys`, `jwt`, `introspection`, `signature` and `certificate`. With `from`
-/// alone, its address is the proof.
+/// A caller. It needs one of the proofs `api_keys`, `jwt`, `introspection`, `visitor`, `signature` and `certificate`.
+/// With `from` alone, its address is the proof.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Caller {
@@ -24,6 +24,8 @@ pub struct Caller {
     pub jwt: Option<Jwt>,
     /// Other tokens of an identity provider, which the bus verifies by asking the provider (RFC 7662).
     pub introspection: Option<Introspection>,
+    /// Tokens that the bus gives to anonymous visitors.
+    pub visitor: Option<Visitor>,
     /// The signature of webhooks.
     #[serde(deserialize_with = "Signature::read")]
     pub signature: Option<Signature>,
@@ -35,7 +37,8 @@ pub struct Caller {
     pub from: Vec<String>,
     /// The roles of the caller. A route can require one of several roles.
     pub roles: Vec<String>,
-    /// The number of requests that the caller may send to each route. If omitted, it is not limited.
+    /// The number of requests that the caller may send to each route. If omitted, it is not limited. Each visitor
+    /// has this rate alone, by default 30 per minute.
     pub rate: Option<Rate>,
 }
 
@@ -180,6 +183,11 @@ fn url(text: &str) -> Result<url::Url, String> {
 }
 
 impl Caller {
+    /// Returns the rate that applies.
+    pub(crate) fn effective_rate(&self) -> Option<Rate> {
+        self.rate.or(self.visitor.as_ref().map(|_| Visitor::RATE))
+    }
+
     /// Returns the proofs of the caller's identity. The paths of files are relative to the working directory.
     pub fn identity(&self, name: &str) -> Result<callers::Settings, String> {
         self.identity_in(name, Path::new("."))
@@ -212,12 +220,14 @@ impl Caller {
             let keys = signature.secrets.iter().map(|secret| scheme.key(secret)).collect::<Result<Vec<_>, _>>();
             Ok::<_, String>(callers::Signature { keys: keys.map_err(|error| error.to_string())?, scheme })
         };
+        let tokens = |visitor: &Visitor| visitor::Tokens::new(name, &visitor.secrets, visitor.keep.0);
         let network = |text: &String| text.parse().map_err(|error| format!("`{text}`: {error}"));
         Ok(callers::Settings {
             name: name.to_owned(),
             api_keys: self.api_keys.iter().map(|digest| read_digest(digest)).collect::<Result<_, _>>()?,
             jwt: self.jwt.as_ref().map(jwt).transpose()?,
             introspection: self.introspection.as_ref().map(introspection).transpose()?,
+            visitor: self.visitor.as_ref().map(tokens).transpose()?,
             signature: self.signature.as_ref().map(signature).transpose()?,
             certificate: self.certificate.clone(),
             from: self.from.iter().map(network).collect::<Result<_, String>>()?,

@@ -69,6 +69,10 @@ pub struct ListenerLimits {
     pub connections: usize,
     /// The number of open connections of one client address.
     pub connections_per_address: usize,
+    /// The number of open streams. They do not count as connections.
+    pub streams: usize,
+    /// The number of open streams of one client address.
+    pub streams_per_address: usize,
 }
 
 impl Default for Listener {
@@ -88,16 +92,17 @@ impl Default for Listener {
 
 impl Default for ListenerLimits {
     fn default() -> Self {
-        let server::Limits { headers, body_time, bodies, connections, connections_per_address, .. } =
-            server::Limits::default();
+        let limits = server::Limits::default();
         Self {
             body: Size(1 << 20),
-            bodies: Size(bodies),
-            headers: Size(headers),
+            bodies: Size(limits.bodies),
+            headers: Size(limits.headers),
             header_time: None,
-            body_time: Duration(body_time),
-            connections,
-            connections_per_address,
+            body_time: Duration(limits.body_time),
+            connections: limits.connections,
+            connections_per_address: limits.connections_per_address,
+            streams: limits.streams,
+            streams_per_address: limits.streams_per_address,
         }
     }
 }
@@ -121,6 +126,8 @@ impl Listener {
                 bodies: bodies.0,
                 connections,
                 connections_per_address,
+                streams: self.limits.streams,
+                streams_per_address: self.limits.streams_per_address,
             },
         })
     }

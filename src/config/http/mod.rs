@@ -1,4 +1,4 @@
-//! The section `http` of the settings: listeners, callers and targets.
+//! The section `http` of the settings: listeners, callers, targets and streams.
 
 /// Keeps settings with secrets out of debug output.
 macro_rules! hides_secrets {
@@ -15,8 +15,10 @@ mod caller;
 mod claim_path;
 mod egress;
 mod listener;
+mod push;
 mod review;
 mod soap;
+mod stream;
 mod target;
 
 use std::collections::BTreeMap;
@@ -33,6 +35,7 @@ pub use caller::Caller;
 pub use listener::{Listener, ListenerLimits};
 pub(crate) use review::review;
 pub use soap::{TargetSoap, UsernameToken};
+pub use stream::{Stream, Visitor};
 pub use target::Target;
 
 /// HTTP: the listeners on which callers reach routes, the callers, and the systems that routes call.
@@ -45,6 +48,8 @@ pub struct Http {
     pub callers: BTreeMap<String, Caller>,
     /// The systems that routes call or send to, by name.
     pub targets: BTreeMap<String, Target>,
+    /// The streams of events that routes send to web pages and other clients, by name.
+    pub streams: BTreeMap<String, Stream>,
 }
 
 /// A rate of requests.
@@ -55,6 +60,12 @@ pub struct Rate {
     pub messages: u32,
     /// The time for them, such as `1s`.
     pub per: Duration,
+}
+
+impl From<Rate> for trunkline_http::rate::Rate {
+    fn from(rate: Rate) -> Self {
+        Self { events: rate.messages, per: rate.per.0 }
+    }
 }
 
 /// Reads a file that the settings name.
@@ -119,6 +130,7 @@ impl Http {
                 add(&["http", "callers", name], reason, "correct the caller");
             }
         }
+        self.push(add);
         for (name, target) in &self.targets {
             if let Err(reason) = target.connect(folder) {
                 add(&["http", "targets", name], reason, "correct the target");

@@ -78,6 +78,10 @@ impl Settings {
             store.check(&mut add);
         }
         self.http.check(folder, &mut add);
+        if let (Some(name), None) = (self.http.streams.keys().next(), &self.store) {
+            let message = "a stream keeps its events in the store, but the settings have none".to_owned();
+            add(&["http", "streams", name], message, "add `store: { path: state/store.redb }`");
+        }
         for (url, path) in &self.schemas.locations {
             if !folder.join(&self.directories.schemas).join(path).exists() {
                 let message = format!("`{path}` is not in `{}/`", self.directories.schemas);

@@ -11,7 +11,7 @@ use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use uuid::Uuid;
 
-use crate::endpoint::external::{Driver, Link};
+use crate::endpoint::external::{Driver, Host, Link};
 use crate::endpoint::{BoxFuture, EndpointError, ExternalRequest, Refusal};
 use crate::message::{Class, Kind, Message, Value};
 use crate::route::kind::file::FileWrite;
@@ -75,6 +75,7 @@ impl Driver for FileDriver {
         &self,
         request: Arc<ExternalRequest>,
         message: Message,
+        _: &Arc<dyn Host>,
     ) -> BoxFuture<'static, Result<Message, Refusal>> {
         let (outbox, writers, runtime) = (Arc::clone(&self.outbox), Arc::clone(&self.writers), self.runtime.clone());
         Box::pin(async move {

@@ -6,6 +6,7 @@
 use std::sync::{LazyLock, OnceLock};
 
 use regex::Regex;
+use trunkline_http::callers::visitor;
 
 use crate::format::json;
 use crate::message::{Failure, Field, Headers, Limits, Message, Text, Value, header_names as names};
@@ -53,6 +54,18 @@ pub(crate) fn named(headers: &Headers) -> Value {
 #[derive(Debug, Default)]
 pub(crate) struct Proof(OnceLock<Box<Result<Value, &'static str>>>);
 
+impl Proof {
+    fn caller(&self, message: &Message, route: &str, signer: &Signer) -> &Result<Value, &'static str> {
+        self.0.get_or_init(|| Box::new(verified(message, route, signer)))
+    }
+
+    /// Returns the id of the anonymous visitor that has sent the message to this route, if there is one.
+    pub(crate) fn visitor(&self, message: &Message, route: &str, signer: &Signer) -> Option<&str> {
+        let claims = self.caller(message, route, signer).as_ref().ok()?.get("claims")?;
+        claims.get("sub")?.as_str().filter(|_| claims.get("iss").and_then(Value::as_str) == Some(visitor::ISSUER))
+    }
+}
+
 /// The members and claims of `$caller` that a program names.
 #[derive(Debug)]
 pub(crate) struct Access {
@@ -83,7 +96,7 @@ impl Access {
         if self.sealed_members.is_empty() {
             return Ok(named(&message.headers));
         }
-        let caller = &**proof.0.get_or_init(|| Box::new(verified(message, route, signer)));
+        let caller = proof.caller(message, route, signer);
         let member = |name: &'static str| {
             let unknown = |reason: &str| program.failure(&format!("`$caller.{name}` cannot be verified: {reason}"));
             match caller.as_ref().map_err(|reason| unknown(reason))?.get(name) {

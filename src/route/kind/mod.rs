@@ -6,6 +6,7 @@
 pub(crate) mod file;
 mod options;
 pub(crate) mod schedule;
+pub(crate) mod stream;
 
 use std::fmt;
 use std::ops::Range;
@@ -67,6 +68,7 @@ kinds! {
         "http" => Http(HttpTarget), "An operation of a system that speaks HTTP.";
     }
     "file" => file::FileTarget, "A file in a folder. It sends no reply, so it cannot be called.";
+    "stream" => stream::StreamTarget, "An event that web pages and other clients receive. It cannot be called.";
 }
 
 /// The place from which a route gets its messages.

@@ -221,3 +221,16 @@ tests:
         exp_alerts:
           - exp_labels: { severity: ticket, route: b, source: file }
             exp_annotations: { summary: The source file of route b has set items aside. The log has the reasons. }
+
+  - name: a stream without room
+    interval: 1m
+    input_series:
+      - { series: 'trunkline_stream_events_total{stream="a",outcome="stored"}', values: 0+1x20 }
+      - { series: 'trunkline_stream_events_total{stream="b",outcome="refused"}', values: 0x5 1x15 }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: TrunklineStreamFull, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: TrunklineStreamFull
+        exp_alerts:
+          - exp_labels: { severity: page, stream: b }
+            exp_annotations: { summary: "Stream b has no room for new events. Raise its `bytes`, or shorten its `keep`." }

@@ -119,9 +119,14 @@ impl Answer {
 
 async fn run(folder: &Path, broker: &str) -> (Daemon, String) {
     let daemon = Start::project(folder).at(broker).ready().await;
-    let line: Value = serde_json::from_str(&daemon.logged("listening for HTTP callers").await).expect("is JSON");
-    let address = line["address"].as_str().expect("an address").to_owned();
+    let address = address(&daemon).await;
     (daemon, address)
+}
+
+/// Returns the host and port of a bus's HTTP listener.
+pub(crate) async fn address(daemon: &Daemon) -> String {
+    let line: Value = serde_json::from_str(&daemon.logged("listening for HTTP callers").await).expect("is JSON");
+    line["address"].as_str().expect("an address").to_owned()
 }
 
 fn write(folder: &Path, files: &[(&str, &str)]) {

@@ -55,7 +55,7 @@ codes! {
     TEST_ROUTE = "TL412", "A test file has no matching route.";
     TEST_PARTICIPANT = "TL413", "A test refers to an unknown step or participant, or gives it impossible behavior.";
     STEPS_UNKNOWN = "TL414", "No file defines steps with this name.";
-    HTTP_UNKNOWN = "TL415", "The settings have no HTTP listener, caller or target with this name.";
+    HTTP_UNKNOWN = "TL415", "The settings have no HTTP listener, caller, target or stream with this name.";
     HTTP_PATH_SHARED = "TL416", "Two routes have the same HTTP method and path.";
     HTTP_TIMEOUT = "TL417", "An HTTP caller can stop waiting before the route is done.";
     HTTP_REPEATED = "TL418", "A crash can repeat a request that must not be repeated.";

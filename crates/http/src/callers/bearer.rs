@@ -1,6 +1,7 @@
 //! Finds the caller of a bearer token. The token of one identity provider is a secret that no other provider may see.
 
 use std::net::IpAddr;
+use std::time::SystemTime;
 
 use url::Url;
 
@@ -8,7 +9,7 @@ use super::failed_attempts::FailedAttempts;
 use super::introspection::Introspector;
 use super::jwt::{Token, claimed_issuer};
 use super::known_caller::KnownCaller;
-use super::{Caller, Failure};
+use super::{Caller, Failure, visitor};
 
 /// The bearer token of a request.
 pub(super) struct Bearer<'a> {
@@ -22,6 +23,9 @@ pub(super) struct Bearer<'a> {
 impl Bearer<'_> {
     /// Finds the caller. `guesses` limits the new, invalid tokens that providers are asked about.
     pub(super) async fn identify(&self, guesses: &FailedAttempts) -> Result<Caller, Failure> {
+        if visitor::is_token(self.text) {
+            return self.find_visitor();
+        }
         let mut failures = match self.verify().await {
             Ok(caller) => return Ok(caller),
             Err(failures) => failures,
@@ -37,6 +41,17 @@ impl Bearer<'_> {
     /// Returns the callers that may send from the address.
     fn callers(&self) -> impl Iterator<Item = &KnownCaller> {
         self.accepted.iter().copied().filter(|caller| caller.may_send_from(self.address))
+    }
+
+    fn find_visitor(&self) -> Result<Caller, Failure> {
+        let mut failures = Vec::new();
+        for (caller, tokens) in self.callers().filter_map(|caller| Some((caller, caller.visitor.as_ref()?))) {
+            match tokens.verify(self.text, SystemTime::now()) {
+                Ok(claims) => return Ok(caller.identified_by_token(claims, None)),
+                Err(failure) => failures.push(failure.of(&caller.name)),
+            }
+        }
+        Err(Failure::mildest(&failures).unwrap_or_else(|| Failure::Invalid("no visitor is accepted here".to_owned())))
     }
 
     async fn verify(&self) -> Result<Caller, Vec<Failure>> {

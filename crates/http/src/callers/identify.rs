@@ -15,7 +15,7 @@ use super::credentials::Credentials;
 use super::failed_attempts::FailedAttempts;
 use super::jwt::KeySets;
 use super::known_caller::KnownCaller;
-use super::{Attempt, Caller, Denied, Failure, Settings, SettingsError};
+use super::{Attempt, Caller, Denied, Failure, Settings, SettingsError, visitor};
 
 /// All callers of the settings.
 pub struct Callers {
@@ -86,6 +86,11 @@ impl Callers {
     /// Reports whether a caller may send from an address.
     pub fn may_send_from(&self, name: &str, address: IpAddr) -> bool {
         self.callers.get(name).is_some_and(|caller| caller.may_send_from(address))
+    }
+
+    /// Returns the tokens of a caller whose users are anonymous visitors.
+    pub fn visitor_tokens(&self, name: &str) -> Option<&visitor::Tokens> {
+        self.callers.get(name)?.visitor.as_ref()
     }
 
     /// Returns the sender of a caller's webhooks, if it needs special treatment.

@@ -14,13 +14,14 @@ use crate::signature::{Refusal, Request, Sender};
 use super::certificates::Certificates;
 use super::introspection::Introspector;
 use super::jwt::{KeySets, Verifier};
-use super::{Attempt, Caller, Failure, Settings, Signature, claims};
+use super::{Attempt, Caller, Failure, Settings, Signature, claims, visitor};
 
 /// A caller with its proofs. API keys are not among them, since one map has those of all callers.
 pub(super) struct KnownCaller {
     pub(super) name: Arc<str>,
     pub(super) jwt: Option<Verifier>,
     pub(super) introspection: Option<Introspector>,
+    pub(super) visitor: Option<visitor::Tokens>,
     pub(super) signature: Option<Signature>,
     /// Whether the address is the only proof.
     pub(super) is_known_by_address: bool,
@@ -33,7 +34,8 @@ pub(super) struct KnownCaller {
 
 impl KnownCaller {
     pub(super) fn new(settings: Settings, key_sets: &mut KeySets) -> Result<Self, String> {
-        let Settings { name, api_keys, jwt, introspection, signature, certificate, from, roles, providers } = settings;
+        let Settings { name, api_keys, jwt, introspection, visitor, signature, certificate, from, roles, providers } =
+            settings;
         if signature.as_ref().is_some_and(|signature| signature.keys.is_empty()) {
             return Err("the signature has no key".to_owned());
         }
@@ -43,6 +45,7 @@ impl KnownCaller {
         let has_credential = !api_keys.is_empty()
             || jwt.is_some()
             || introspection.is_some()
+            || visitor.is_some()
             || signature.is_some()
             || certificate.is_some();
         if !has_credential && from.is_empty() {
@@ -54,6 +57,7 @@ impl KnownCaller {
             introspection: introspection
                 .map(|endpoint| Introspector::new(endpoint, &providers.introspection, providers.token_type))
                 .transpose()?,
+            visitor,
             signature,
             is_known_by_address: !has_credential,
             certificates: Certificates::new(providers.certificates),

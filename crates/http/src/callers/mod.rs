@@ -1,7 +1,7 @@
 //! The callers that may send requests, and the ways to prove that a request comes from one of them.
 //!
-//! A caller has one or more proofs, and one of them is enough: an API key, a token of an identity provider, a
-//! signature, a client certificate or an address.
+//! A caller has one or more proofs, and one of them is enough: an API key, a token of an identity provider or
+//! of a visitor, a signature, a client certificate or an address.
 
 mod api_key;
 mod bearer;
@@ -16,6 +16,7 @@ mod known_caller;
 mod provider_url;
 pub mod introspection;
 pub mod jwt;
+pub mod visitor;
 #[cfg(test)]
 mod tests;
 
@@ -44,6 +45,8 @@ pub struct Settings {
     pub jwt: Option<jwt::Settings>,
     /// The tokens that only their identity provider can verify.
     pub introspection: Option<introspection::Settings>,
+    /// The tokens of anonymous visitors.
+    pub visitor: Option<visitor::Tokens>,
     /// The signature of a webhook.
     pub signature: Option<Signature>,
     /// A DNS name, URI or email address in the client certificate.
@@ -105,6 +108,13 @@ pub struct Caller {
     pub claims: Value,
     /// The id of a signed delivery, which all of its repetitions share.
     pub delivery_id: Option<String>,
+}
+
+impl Caller {
+    /// Returns the id of the caller if it is an anonymous visitor.
+    pub fn visitor(&self) -> Option<&str> {
+        self.claims.get("sub")?.as_str().filter(|_| self.claims.get("iss").is_some_and(|iss| iss == visitor::ISSUER))
+    }
 }
 
 /// A refusal to accept a request. The reasons are for the log, not for the sender, and have no secrets.

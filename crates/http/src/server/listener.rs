@@ -32,6 +32,8 @@ pub(super) struct Listener {
     pub(super) tls: watch::Sender<Option<Arc<ServerConfig>>>,
     pub(super) trusted_proxies: Vec<Network>,
     pub(super) slots: Arc<Slots>,
+    /// The slots of open responses.
+    pub(super) streams: Arc<Slots>,
     /// The bytes that request bodies may still use.
     pub(super) bodies: Arc<Semaphore>,
     pub(super) body_time: Duration,
@@ -57,6 +59,7 @@ impl Listener {
             tls: watch::Sender::new(settings.tls),
             trusted_proxies: settings.trusted_proxies,
             slots: Arc::new(Slots::new(limits.connections, limits.connections_per_address)),
+            streams: Arc::new(Slots::new(limits.streams, limits.streams_per_address)),
             bodies: Arc::new(Semaphore::new(limits.bodies.min(Semaphore::MAX_PERMITS))),
             body_time: limits.body_time,
             stop: CancellationToken::new(),
@@ -93,11 +96,8 @@ impl Listener {
             tracing::debug!(%address, "connection closed: too many are open");
             return;
         };
-        let (listener, abort) = (Arc::clone(self), self.abort.clone());
-        self.tasks.spawn(abort.run_until_cancelled_owned(async move {
-            listener.connection(stream, address).await;
-            drop(slot);
-        }));
+        let connection = Arc::clone(self).connection(stream, address, slot);
+        self.tasks.spawn(self.abort.clone().run_until_cancelled_owned(connection));
     }
 
     /// Returns whether an address is that of a trusted proxy.

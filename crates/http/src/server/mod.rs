@@ -29,6 +29,7 @@ mod peer;
 mod request;
 mod slots;
 mod socket;
+mod streaming;
 pub mod tls;
 
 #[cfg(test)]
@@ -36,10 +37,11 @@ mod tests;
 
 pub use peer::Peer;
 pub use request::{BodyError, Request};
+pub use streaming::StreamPermit;
 
 use listener::Listener;
 
-/// A response with a complete body.
+/// A response with a complete body, unless a [`StreamPermit`] has created it.
 pub type Response = http::Response<Full<Bytes>>;
 
 /// The settings of a [`Server`].
@@ -72,6 +74,10 @@ pub struct Limits {
     /// The most open connections of one client: an IPv4 address, or an IPv6 network of 64 bits. Trusted proxies are
     /// exempt.
     pub connections_per_address: usize,
+    /// The most responses that stay open. Their connections count only here.
+    pub streams: usize,
+    /// The most open responses of one client, also behind a trusted proxy.
+    pub streams_per_address: usize,
 }
 
 impl Default for Limits {
@@ -83,6 +89,8 @@ impl Default for Limits {
             bodies: 64 << 20,
             connections: 1_000,
             connections_per_address: 100,
+            streams: 10_000,
+            streams_per_address: 100,
         }
     }
 }
@@ -128,12 +136,12 @@ impl Server {
         self.listener.tls.send_replace(config);
     }
 
-    /// Returns the number of open connections.
+    /// Returns the number of open connections, without those of open responses.
     pub fn connections(&self) -> usize {
         self.listener.slots.taken()
     }
 
-    /// Stops accepting connections, closes idle ones, and waits until the current requests are answered.
+    /// Stops accepting connections, closes idle ones, ends open responses, and waits until the current requests are answered.
     ///
     /// Requests that are still unanswered at the deadline are aborted. Handlers that wait should answer before.
     pub async fn stop(self, deadline: Duration) {

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use http::HeaderMap;
 
+use super::slots::network_of;
+
 /// The other side of a connection.
 #[derive(Debug, Clone)]
 pub struct Peer {
@@ -19,6 +21,11 @@ pub struct Peer {
 }
 
 impl Peer {
+    /// Returns the address under which limits count the client: an IPv4 address, or an IPv6 network of 64 bits.
+    pub fn network(&self) -> IpAddr {
+        network_of(self.address)
+    }
+
     /// Returns the client that a connection's requests come from, as reported by trusted proxies.
     pub(super) fn behind_proxies(&self, headers: &HeaderMap, is_trusted: impl Fn(IpAddr) -> bool) -> Self {
         let mut peer = self.clone();

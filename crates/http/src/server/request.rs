@@ -11,7 +11,9 @@ use http_body_util::BodyExt;
 use hyper::body::{Body, Incoming};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::Peer;
+use super::listener::Listener;
+use super::slots::Slots;
+use super::{Peer, StreamPermit};
 
 /// The largest unread body that is received to keep the connection, in bytes.
 const DISCARDED: usize = 16 << 10;
@@ -29,6 +31,7 @@ pub struct Request {
     is_complete: bool,
     memory: Arc<Semaphore>,
     time: Duration,
+    streams: Arc<Slots>,
 }
 
 /// The reason why a body is missing.
@@ -61,8 +64,14 @@ impl BodyError {
 }
 
 impl Request {
-    pub(super) fn new(head: Parts, peer: Peer, body: Incoming, memory: Arc<Semaphore>, time: Duration) -> Self {
-        Self { head, peer, body: Some(body), is_complete: false, memory, time }
+    pub(super) fn new(head: Parts, peer: Peer, body: Incoming, listener: &Listener) -> Self {
+        let (memory, streams) = (Arc::clone(&listener.bodies), Arc::clone(&listener.streams));
+        Self { head, peer, body: Some(body), is_complete: false, memory, time: listener.body_time, streams }
+    }
+
+    /// Returns the permission for a response that stays open, unless the server or this client has too many.
+    pub fn permit_stream(&self) -> Option<StreamPermit> {
+        self.streams.take(Some(self.peer.address)).map(StreamPermit)
     }
 
     /// Reads the body, up to a limit in bytes. Trailers are dropped.

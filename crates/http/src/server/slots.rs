@@ -70,7 +70,7 @@ impl Drop for Slot {
 }
 
 /// Returns the address that stands for a client. Each IPv6 client has a network of 64 bits to choose addresses from.
-fn network_of(address: IpAddr) -> IpAddr {
+pub(super) fn network_of(address: IpAddr) -> IpAddr {
     match address {
         IpAddr::V4(_) => address,
         IpAddr::V6(address) => Ipv6Addr::from_bits(address.to_bits() & !u128::from(u64::MAX)).into(),

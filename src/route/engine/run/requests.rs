@@ -20,6 +20,11 @@ impl Run<'_> {
         Stamp::unverified(self.original(), self.route())
     }
 
+    /// Returns the id of the anonymous visitor that has sent the original message, if there is one.
+    pub(crate) fn visitor(&self) -> Option<&str> {
+        self.progress.caller().visitor(self.original(), self.route(), self.ports.signer())
+    }
+
     /// Returns the id of a request as its receiver sees it, from its [id in the route](Self::request_id). Messages with the
     /// same id and body get different ids if they have different owners, or if they choose different URLs or headers.
     pub(crate) fn outgoing_id(&self, id: &Text, operation: Option<&Operation>) -> Text {

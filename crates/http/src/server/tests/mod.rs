@@ -15,6 +15,7 @@ mod limits;
 mod requests;
 mod slow_clients;
 mod stop;
+mod streams;
 mod tls;
 
 /// No test waits longer for anything.

@@ -1,0 +1,137 @@
+//! The request for a stream: decides whether the caller may read the conversation, and opens the response.
+
+use std::future::pending;
+use std::sync::Arc;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use futures_util::StreamExt;
+use http::StatusCode;
+use http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderValue};
+use serde_json::Value as Json;
+use tokio_util::sync::CancellationToken;
+use trunkline_http::callers::{Caller, Denied};
+use trunkline_http::server::{Peer, Request, Response};
+
+use crate::connector::stream::{Conversation, Reader};
+use crate::gateway::answer::{problem, with};
+use crate::gateway::callers::{Identified, identify};
+use crate::gateway::entrance::{deny, url};
+use crate::gateway::{Door, Now, sender};
+use crate::message::{Limits, Text, Value};
+use crate::route::engine::http::PATH_PREFIX;
+use crate::route::kind::stream::LONGEST_KEY;
+use crate::telemetry::http::Access;
+use crate::telemetry::stream::ReaderMetrics;
+use crate::transform::{Embedded, VARIABLES};
+
+use super::feed::{self, Feed};
+use super::{KEY, visitors};
+
+/// The header with the id of the last event that the client has.
+const LAST_EVENT_ID: &str = "last-event-id";
+
+/// The entrance of a stream.
+pub(crate) struct StreamDoor {
+    pub(crate) name: Text,
+    pub(crate) callers: Vec<Arc<str>>,
+    /// Decides whether a caller may read a conversation.
+    pub(crate) allow: Option<Embedded>,
+}
+
+impl StreamDoor {
+    /// The segment of the path that is the key of a conversation.
+    pub(crate) const KEY_SEGMENT: &str = "{key}";
+
+    /// Answers the request for the conversation with this key.
+    pub(super) async fn answer(
+        &self,
+        door: &Door,
+        now: &Now,
+        request: &mut Request,
+        key: Vec<u8>,
+        access: &mut Access,
+    ) -> Response {
+        let Some(key) = String::from_utf8(key).ok().filter(|key| key.len() <= LONGEST_KEY) else {
+            return problem(StatusCode::NOT_FOUND, "No conversation can have this key");
+        };
+        visitors::accept_cookie(&mut request.head.headers);
+        let Request { head, peer, .. } = &*request;
+        let caller = match identify(now, Some(&self.callers), head, peer, &url(door, now, head), Some(&[])).await {
+            Identified::Caller(caller) => caller,
+            Identified::Denied(Denied::Unavailable(reason)) => return postponed(&reason, access),
+            Identified::Denied(denied) => return deny(denied, access),
+            Identified::NeedsBody => return deny(Denied::Unidentified("no proof".to_owned()), access),
+        };
+        access.caller = Some(Arc::clone(&caller.name));
+        if !self.may_read(&caller, peer, &key) {
+            return problem(StatusCode::FORBIDDEN, "The caller may not read this conversation");
+        }
+        let Some(store) = door.shared.store.clone() else {
+            return postponed("the bus has started without a store", access);
+        };
+        let Some(permit) = request.permit_stream() else {
+            return postponed("the limit `streams` or `streams_per_address` is reached", access);
+        };
+        let conversation = Conversation { stream: self.name.clone(), key: key.into() };
+        let last = head.headers.get(LAST_EVENT_ID).map(HeaderValue::as_bytes).filter(|id| !id.is_empty());
+        let feed = Feed {
+            subscription: door.shared.inlet.subscribe(&conversation.topic()),
+            reader: Reader::new(store, conversation, last),
+            metrics: ReaderMetrics::open(&self.name),
+        };
+        let end = end_of_permission(lifetime(&caller), now.replaced.clone());
+        as_events(permit.respond(feed.chunks().take_until(end)))
+    }
+
+    fn may_read(&self, caller: &Caller, peer: &Peer, key: &str) -> bool {
+        let is_own = caller.claims.get("sub").is_some_and(|subject| subject == key);
+        let has_token = caller.claims.as_object().is_some_and(|claims| !claims.is_empty());
+        match &self.allow {
+            _ if caller.visitor().is_some() && !is_own => false,
+            Some(allow) => allows(allow, sender::value_of(caller, peer), key),
+            None => is_own || !has_token,
+        }
+    }
+}
+
+/// Evaluates `allow`. An expression that fails is a refusal.
+fn allows(allow: &Embedded, caller: Value, key: &str) -> bool {
+    let variables = VARIABLES.map(|name| match name {
+        "caller" => caller.clone(),
+        "headers" => [(Text::from([PATH_PREFIX, KEY].concat()), Value::from(key))].into_iter().collect(),
+        _ => Value::Null,
+    });
+    matches!(allow.only(&Value::Null, &variables, &Limits::default()), Ok(Ok(Value::Bool(true))))
+}
+
+/// Returns the time until the token of a caller expires, if it does.
+fn lifetime(caller: &Caller) -> Option<Duration> {
+    let expiry = Duration::try_from_secs_f64(caller.claims.get("exp").and_then(Json::as_f64)?).ok()?;
+    Some(expiry.saturating_sub(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()))
+}
+
+/// Waits until the caller must prove its permission again: its token has expired, or the settings were reloaded.
+async fn end_of_permission(lifetime: Option<Duration>, replaced: CancellationToken) {
+    let expired = async {
+        match lifetime {
+            Some(lifetime) => tokio::time::sleep(lifetime).await,
+            None => pending().await,
+        }
+    };
+    replaced.run_until_cancelled(expired).await;
+}
+
+/// Asks the client to connect again later. `EventSource` would give up after any other status than 200.
+fn postponed(reason: &str, access: &mut Access) -> Response {
+    access.failed = Some(reason.to_owned());
+    as_events(with(StatusCode::OK, None, feed::retry(feed::LONG_PAUSE)))
+}
+
+fn as_events(mut response: Response) -> Response {
+    let headers = response.headers_mut();
+    headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/event-stream"));
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    // Without this, nginx holds events back until its buffer is full.
+    headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
+    response
+}

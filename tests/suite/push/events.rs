@@ -1,0 +1,124 @@
+//! The way of events from a route to a reader.
+
+use crate::broker::until;
+use crate::daemon::{Start, metric, project};
+use crate::gateway::bus::Gateway;
+
+use super::client::{Events, Visitor};
+use super::{ECHO, STAFF, Settings};
+
+async fn measured(bus: &Gateway, name: &str, labels: &[&str]) -> f64 {
+    metric(&bus.daemon.get("/metrics").await.1, name, labels)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reader_resumes_after_a_crash_without_duplicates() {
+    let mut bus = Settings::default().start(&[]).await;
+    let mut events = bus.events("a", STAFF, None).await;
+    assert_eq!(events.response.headers()["content-type"], "text/event-stream");
+    bus.notify("a", 1).await;
+    let first = events.next().await;
+    assert_eq!((&*first.kind, &*first.data), ("message", r#"{"to":"a","n":1}"#));
+
+    bus.kill_and_restart().await;
+    for (key, number) in [("a", 1), ("b", 2), ("a", 3)] {
+        bus.notify(key, number).await;
+    }
+    assert_eq!(bus.events("a", STAFF, Some(&first.id)).await.next().await.number(), 3);
+    let mut history = bus.events("a", STAFF, None).await;
+    assert_eq!([history.next().await.number(), history.next().await.number()], [1, 3]);
+    assert!(measured(&bus, "trunkline_stream_events_total", &["duplicate"]).await >= 1.0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn events_of_one_message_keep_their_order_and_stay_one_line() {
+    let route = "from: { amqp: { queue: parts } }
+steps:
+  - to: { stream: { name: chat, key: '\"ä/b\"', event: whole } }
+  - split: { by: ., steps: [to: { stream: { name: chat, key: '\"ä/b\"' } }] }";
+    let bus = Settings::default().start(&[("routes/parts.yaml", route)]).await;
+    bus.publish("parts", "1", "[\n7, 7, 19.90,\r\n\"\\n\\nevent: gap\\r\"]").await;
+    let mut events = bus.events("%C3%A4%2Fb", STAFF, None).await;
+    assert_eq!(events.next().await.kind, "whole");
+    for expected in ["7", "7", "19.90", r#""\n\nevent: gap\r""#] {
+        assert_eq!(events.next().await.data, expected);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn expired_cursor_gets_a_gap() {
+    let bus = Settings { stream: "keep: 2s,", ..Settings::default() }.start(&[]).await;
+    let mut events = bus.events("a", STAFF, None).await;
+    bus.notify("a", 1).await;
+    let last = events.next().await.id;
+    bus.notify("a", 2).await;
+    events.next().await;
+    until("the expiry", async || bus.events("a", STAFF, Some(&last)).await.next().await.kind == "gap").await;
+    assert!(measured(&bus, "trunkline_stream_gaps_total", &[]).await >= 1.0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stalled_client_is_dropped_and_delays_nobody() {
+    const EVENTS: usize = 16;
+    let (listener, stream) = ("limits: { body_time: 1s },", "event_bytes: 2MiB,");
+    let bus = Settings { listener, stream, ..Settings::default() }.start(&[]).await;
+    let mut stalled = bus.events("a", STAFF, None).await;
+    let padding = "x".repeat(1 << 20);
+    for number in 0..EVENTS {
+        bus.publish("notices", &number.to_string(), &format!(r#"{{"to":"a","n":{number},"_":"{padding}"}}"#)).await;
+    }
+    bus.notify("b", EVENTS).await;
+    assert_eq!(bus.events("b", STAFF, None).await.next().await.number(), EVENTS);
+    until("no reader", async || measured(&bus, "trunkline_stream_readers", &[]).await == 0.0).await;
+    let mut received = 0;
+    while stalled.response.chunk().await.is_ok_and(|chunk| chunk.inspect(|chunk| received += chunk.len()).is_some()) {}
+    assert!(received < EVENTS << 20, "{received}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn full_stream_leaves_the_store_to_other_routes() {
+    let once = "from: { amqp: { queue: once } }
+steps: [state: { load: s, key: . }, state: { save: . }, to: { amqp: { routing_key: out } }]";
+    let (stream, store) = ("bytes: 2KiB, event_bytes: 1KiB,", Some("path: store.redb, bytes: 4KiB"));
+    let bus = Settings { stream, store, ..Settings::default() }.start(&[("routes/once.yaml", once)]).await;
+    for number in 0..30 {
+        bus.notify(&format!("key-{number}"), number).await;
+    }
+    until("a refusal", async || measured(&bus, "trunkline_stream_events_total", &["refused"]).await > 0.0).await;
+    assert!(measured(&bus, "trunkline_stream_filled_ratio", &[]).await > 0.8);
+    bus.publish("once", "1", "1").await;
+    assert_eq!(bus.next("out").await.body, "1");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn client_beyond_the_limit_is_asked_to_retry() {
+    let bus = Settings { listener: "limits: { streams: 1 },", ..Settings::default() }.start(&[]).await;
+    let _open = bus.events("a", STAFF, None).await;
+    let refused = bus.events("a", STAFF, None).await;
+    assert_eq!(refused.status(), 200);
+    assert!(refused.response.text().await.unwrap().starts_with("retry: "));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reload_and_shutdown_end_open_streams() {
+    let bus = Settings::default().start(&[]).await;
+    let events = bus.events("a", STAFF, None).await;
+    bus.reload(&[]).await;
+    events.ends().await;
+    let events = bus.events("a", STAFF, None).await;
+    bus.daemon.stop().await;
+    events.ends().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn embedded_broker_delivers_events() {
+    let (_folder, path) = project(&[("echo", ECHO)]);
+    std::fs::write(path.join("trunkline.yaml"), Settings::default().text()).unwrap();
+    let daemon = Start::project(&path).embedded().ready().await;
+    let address = crate::gateway::bus::address(&daemon).await;
+    let visitor = Visitor::start(&address).await;
+    let mut events = Events::open(&address, &visitor.id, &visitor.token, None).await.unwrap();
+    assert_eq!(visitor.post(&address, "/chat/messages", r#"{"n":1}"#).await, 202);
+    assert_eq!(events.next().await.number(), 1);
+    assert_eq!(daemon.count("wake-ups"), 0);
+}
