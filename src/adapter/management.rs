@@ -88,6 +88,35 @@ pub struct QueueFacts {
     pub effective_policy_definition: Value,
 }
 
+/// The messages of a queue, up to 5 s ago. A broker without statistics reports none.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct QueueLoad {
+    /// The size of all bodies.
+    pub(crate) message_bytes: u64,
+    /// The messages that consumers have not settled.
+    pub(crate) messages_unacknowledged: u64,
+    /// The expired or rejected messages that the dead-letter target has not yet confirmed.
+    pub(crate) messages_dlx: u64,
+}
+
+/// A connection of a client, up to 5 s ago.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct ConnectionFacts {
+    /// The addresses of both ends.
+    pub(crate) name: String,
+    pub(crate) user: String,
+    client_properties: Value,
+}
+
+impl ConnectionFacts {
+    /// Returns the name that the client has given to the connection.
+    pub(crate) fn client_name(&self) -> Option<&str> {
+        self.client_properties.get("connection_name")?.as_str()
+    }
+}
+
 /// The current state of an exchange.
 #[derive(Debug, Deserialize)]
 pub struct ExchangeFacts {
@@ -174,6 +203,26 @@ impl Management {
         self.get(&["queues", vhost, name]).await
     }
 
+    /// Returns the load of a queue, if it exists.
+    pub(crate) async fn queue_load(&self, vhost: &str, name: &str) -> Result<Option<QueueLoad>, Error> {
+        self.get(&["queues", vhost, name]).await
+    }
+
+    /// Returns the names of all queues in a virtual host.
+    pub(crate) async fn queue_names(&self, vhost: &str) -> Result<Vec<String>, Error> {
+        #[derive(Deserialize)]
+        struct Named {
+            name: String,
+        }
+        let queues: Option<Vec<Named>> = self.query(&["queues", vhost], "?columns=name").await?;
+        Ok(queues.into_iter().flatten().map(|queue| queue.name).collect())
+    }
+
+    /// Returns the connections to a virtual host that the user may see.
+    pub(crate) async fn connections(&self, vhost: &str) -> Result<Option<Vec<ConnectionFacts>>, Error> {
+        self.query(&["vhosts", vhost, "connections"], "?columns=name,user,client_properties.connection_name").await
+    }
+
     /// Returns an exchange, if it exists.
     pub async fn exchange(&self, vhost: &str, name: &str) -> Result<Option<ExchangeFacts>, Error> {
         self.get(&["exchanges", vhost, name]).await
@@ -195,12 +244,16 @@ impl Management {
     }
 
     async fn get<T: DeserializeOwned>(&self, path: &[&str]) -> Result<Option<T>, Error> {
+        self.query(path, "").await
+    }
+
+    async fn query<T: DeserializeOwned>(&self, path: &[&str], query: &str) -> Result<Option<T>, Error> {
         let mut url = self.base.clone();
         if let Ok(mut segments) = url.path_segments_mut() {
             segments.pop_if_empty().push("api").extend(path);
         }
         let path = url.path();
-        let answer = self.answer(path).await?;
+        let answer = self.answer(&format!("{path}{query}")).await?;
         match answer.status {
             StatusCode::NOT_FOUND => Ok(None),
             StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN => {

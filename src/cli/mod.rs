@@ -15,6 +15,7 @@ mod gateway;
 mod graph;
 mod init;
 mod input;
+mod migrate;
 mod new;
 mod openapi;
 mod output;
@@ -121,6 +122,12 @@ enum Command {
     /// List, show, replay, export, restore or remove the dead letters of a route.
     #[command(subcommand)]
     Dlq(dlq::Command),
+    /// Replace the queues of a route that has gained or lost `ordered` or `ordered_by`, and keep their messages and
+    /// bindings.
+    ///
+    /// Without `--yes`, only describe the changes and the programs that must be stopped; exit code 1 if there are changes.
+    /// An interrupted migration continues when the command runs again.
+    Migrate(migrate::Options),
     /// Send a message to a route's queue, and optionally print the reply. Exit code 1 if the reply reports an error.
     ///
     /// The content type is that of the contract that the route accepts, or else depends on the file's extension.
@@ -358,6 +365,7 @@ pub fn main() -> ExitCode {
             doctor::run(dir, &asked)
         }
         Command::Dlq(command) => dlq::run(dir, command),
+        Command::Migrate(asked) => migrate::run(dir, asked).unwrap_or_else(|end| end),
         Command::Send(letter) => send::run(dir, letter),
         Command::Token(Token::New) => token::new(),
         Command::Validate { contract, files, format } => validate::run(dir, contract, files, *format),

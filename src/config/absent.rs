@@ -21,6 +21,8 @@ pub(crate) enum Purpose {
     Offline,
     /// The command also connects to the broker over AMQP.
     Broker,
+    /// The command also uses the broker's management API.
+    Management,
 }
 
 impl Purpose {
@@ -30,6 +32,7 @@ impl Purpose {
             // These sections determine the result of a route.
             ["directories" | "schemas" | "limits" | "queues" | "replies" | "values", ..] => true,
             ["broker"] | ["broker", "url" | "tls" | "signing_keys", ..] => self != Self::Offline,
+            ["broker", "management"] => matches!(self, Self::Run | Self::Management),
             _ => self == Self::Run,
         }
     }

@@ -14,6 +14,9 @@ pub const SINGLE_ACTIVE_CONSUMER: &str = "x-single-active-consumer";
 /// The argument that limits the number of deliveries of a message.
 pub const DELIVERY_LIMIT: &str = "x-delivery-limit";
 
+/// The remedy for a queue whose route has gained or lost its order.
+pub(crate) const MIGRATE: &str = "Run `trunkline migrate ROUTE`, which declares the queue again and keeps its messages";
+
 const TYPE: &str = "x-queue-type";
 const DEAD_LETTER_EXCHANGE: &str = "x-dead-letter-exchange";
 const TTL: &str = "x-message-ttl";
@@ -90,13 +93,16 @@ impl Found {
             let reason = format!("queue `{name}` is a stream, which keeps the messages that a route has processed");
             return Some(Obstacle { reason, remedy: "Consume a quorum queue instead" });
         }
-        let has_one_consumer = self.arguments.get(SINGLE_ACTIVE_CONSUMER) == Some(&Field::Bool(true));
-        (queue.arguments.contains_key(SINGLE_ACTIVE_CONSUMER) && !has_one_consumer).then(|| Obstacle {
+        (queue.arguments.contains_key(SINGLE_ACTIVE_CONSUMER) && !self.has_single_active_consumer()).then(|| Obstacle {
             reason: format!(
                 "queue `{name}` exists without `{SINGLE_ACTIVE_CONSUMER}`, but the route keeps order, which several \
                  instances of the bus would break"
             ),
-            remedy: "Declare the queue with this argument, or delete it when it is empty and let the bus declare it",
+            remedy: if queue.is_declared() {
+                MIGRATE
+            } else {
+                "Let the owner of the queue declare it with this argument"
+            },
         })
     }
 
@@ -114,7 +120,10 @@ impl Found {
         let effect = if no_way_back.is_some() { ": messages that wait in it would never return" } else { "" };
         Some(Obstacle {
             reason: format!("queue `{name}` exists with {property} {theirs} instead of {ours}{effect}"),
-            remedy: "The queue belongs to the bus: delete it when it is empty, and the bus declares it again",
+            remedy: match property.as_str() {
+                SINGLE_ACTIVE_CONSUMER => MIGRATE,
+                _ => "The queue belongs to the bus: delete it when it is empty, and the bus declares it again",
+            },
         })
     }
 
@@ -145,6 +154,11 @@ impl Found {
     /// Returns how often a message can return to the queue, if the queue has such a limit.
     pub fn delivery_limit(&self) -> Option<i64> {
         self.number(DELIVERY_LIMIT)
+    }
+
+    /// Whether the queue delivers to one consumer at a time.
+    pub(crate) fn has_single_active_consumer(&self) -> bool {
+        self.arguments.get(SINGLE_ACTIVE_CONSUMER) == Some(&Field::Bool(true))
     }
 
     /// Whether the queue is known to be a classic queue.

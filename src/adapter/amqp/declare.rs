@@ -219,7 +219,12 @@ async fn declare_exchange(
 }
 
 /// Declares a queue. Without a shape, the queue must exist.
-async fn declare_queue(channel: &Channel, queue: &str, shape: Option<&Shape>, patience: Duration) -> Declared {
+pub(super) async fn declare_queue(
+    channel: &Channel,
+    queue: &str,
+    shape: Option<&Shape>,
+    patience: Duration,
+) -> Declared {
     let passive = QueueDeclareOptions { passive: true, ..QueueDeclareOptions::default() };
     let options = shape.map_or(passive, Shape::queue_options);
     let arguments =
@@ -231,7 +236,12 @@ async fn declare_queue(channel: &Channel, queue: &str, shape: Option<&Shape>, pa
 }
 
 /// Binds a queue, or removes the binding.
-async fn bind(channel: &Channel, binding: &Binding, is_wanted: bool, patience: Duration) -> Result<(), EndpointError> {
+pub(super) async fn bind(
+    channel: &Channel,
+    binding: &Binding,
+    is_wanted: bool,
+    patience: Duration,
+) -> Result<(), EndpointError> {
     let queue = short("queue", &binding.queue).map_err(refused)?;
     let exchange = short("exchange", &binding.exchange).map_err(refused)?;
     let key = short("routing_key", &binding.routing_key).map_err(refused)?;

@@ -184,7 +184,7 @@ pub(super) async fn begin(channel: &Channel, queue: &str, prefetch: u16) -> Resu
     within(&format!("consuming queue `{queue}`"), consumer).await
 }
 
-fn delivered(delivery: lapin::message::Delivery) -> Delivery {
+pub(super) fn delivered(delivery: lapin::message::Delivery) -> Delivery {
     let (properties, headers) = table::from_lapin(&delivery.properties);
     Delivery {
         tag: Tag(delivery.delivery_tag),

@@ -6,6 +6,7 @@ mod finding;
 mod limits;
 mod links;
 mod managed;
+mod migrations;
 mod objects;
 mod permissions;
 mod signing;
@@ -111,6 +112,7 @@ async fn examine(project: &Project, amqp: &Amqp, management: Option<&Management>
     let mut findings = objects::compare(&wanted, &found, amqp.user());
     let foreign = objects::foreign_queues(&wanted);
     findings.extend(objects::compare_foreign(&wanted, &foreign, &amqp.inspect(&foreign).await?));
+    findings.extend(migrations::unfinished(&project.plans, amqp).await?);
     findings.extend(limits::of_connection(&wanted, &found));
     findings.extend(limits::of_size(limits, &amqp.accepts(limits::largest(limits)).await?, amqp.user()));
     let (mut version, mut not_looked_at) = (None, Vec::new());

@@ -1,7 +1,7 @@
 //! Checks of exchanges and queues that are possible with AMQP.
 
 use crate::adapter::amqp::{Inspection, Standing};
-use crate::endpoint::found::{Difference, Found, shown};
+use crate::endpoint::found::{Difference, Found, MIGRATE, SINGLE_ACTIVE_CONSUMER, shown};
 use crate::endpoint::topology::{Binding, Exchange, Owner, Queue, Topology, is_limit};
 use crate::message::{Field, Text};
 use crate::route::Plan;
@@ -132,6 +132,9 @@ fn of_existing_queue(queue: &Queue, found: &Found, messages: u32) -> Vec<Finding
     let differences = found.differences(queue).into_iter().map(|one| match &obstacle {
         Some(obstacle) if !is_limit(&one.property) => {
             differing(Level::Difference, &subject, &one).remedy(format!("{obstacle} ({holds})"))
+        }
+        _ if one.property == SINGLE_ACTIVE_CONSUMER && queue.is_declared() => {
+            differing(Level::Note, &subject, &one).remedy(format!("only one instance works at a time. {MIGRATE}"))
         }
         _ => differing(Level::Note, &subject, &one).remedy(&used),
     });

@@ -12,6 +12,7 @@ mod forged;
 mod gathered;
 mod hostile;
 mod limits;
+mod migration;
 mod operations;
 mod process;
 mod replay;
