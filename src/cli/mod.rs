@@ -215,7 +215,14 @@ enum Command {
         /// The route, such as `chat/order-status`.
         route: String,
         /// The message's body; `-` is standard input.
-        message: PathBuf,
+        #[arg(required_unless_present = "case")]
+        message: Option<PathBuf>,
+        /// Also trace the routes that the message reaches through queues, exchanges and calls.
+        #[arg(long)]
+        follow: bool,
+        /// Trace a case of the route's test file with all of its turns, instead of a message.
+        #[arg(long, value_name = "NAME", conflicts_with_all = ["message", "follow", "participants", "headers", "caller"])]
+        case: Option<String>,
         /// The response to a step that calls or sends: a file with the answer, or `timeout`, `nack`, `unroutable`,
         /// `connection`, or a status such as `503` for an HTTP target. NAME is the step's id or the endpoint, for example
         /// `erp=answer.xml`.
@@ -393,9 +400,11 @@ pub fn main() -> ExitCode {
             };
             test::run(dir, &asked)
         }
-        Command::Trace { route, message, participants, headers, caller, claims, roles } => {
+        Command::Trace { route, case: Some(case), .. } => trace::case(dir, route, case).unwrap_or_else(|end| end),
+        Command::Trace { route, message, follow, case: None, participants, headers, caller, claims, roles } => {
+            let (message, follow) = (message.as_deref().unwrap_or(Path::new("-")), *follow);
             let (caller, claims) = (caller.as_deref(), claims.as_ref());
-            trace::run(dir, &trace::Options { route, message, participants, headers, caller, claims, roles })
+            trace::run(dir, &trace::Options { route, message, follow, participants, headers, caller, claims, roles })
         }
         Command::Contract(command) => contract::run(dir, command),
         Command::Explain { route: Some(route), format } => explain::route(dir, route, *format),

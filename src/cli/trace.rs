@@ -10,12 +10,13 @@ use crate::endpoint::{BrokerAddress, Delivery, Tag};
 use crate::format::{csv, json};
 use crate::message::{Field, Limits, Message, Text, Value};
 use crate::route::Outcome;
-use crate::route::Plan;
-use crate::testing::case::{Act, Case, Part, Turn};
+use crate::testing::case::{Act, Case, Conversation, Part, Turn};
 use crate::testing::endpoints::Endpoints;
 use crate::testing::http;
 use crate::testing::model::Fail;
-use crate::testing::trace::trace;
+use crate::testing::suite::Suite;
+use crate::testing::trace::{Trace, follow, trace};
+use crate::testing::wiring::Wiring;
 
 use super::{Exit, input, output};
 
@@ -26,6 +27,8 @@ const REPLY_TO: &str = "amq.gen-trace";
 pub(super) struct Options<'a> {
     pub(super) route: &'a str,
     pub(super) message: &'a Path,
+    /// Whether to trace the other routes that the message reaches.
+    pub(super) follow: bool,
     pub(super) participants: &'a [(String, String)],
     pub(super) headers: &'a [(String, String)],
     /// The HTTP caller that has sent the message.
@@ -53,6 +56,10 @@ fn traced(dir: &Path, asked: &Options<'_>) -> Result<Exit, Exit> {
     let Some(plan) = project.plans.iter().find(|plan| plan.name() == asked.route) else {
         return Err(output::no_route(&project, asked.route));
     };
+    if asked.follow {
+        // A route with errors would look like a participant outside the bus.
+        output::refuse_broken(&project).map_or(Ok(()), Err)?;
+    }
     let limits = plan.limits();
     let mut message = message(asked.message, limits)?;
     let name_header = plan.sources().iter().find_map(|source| source.feed.name_header());
@@ -69,7 +76,9 @@ fn traced(dir: &Path, asked: &Options<'_>) -> Result<Exit, Exit> {
         message.properties.reply_to = Some(Text::from(REPLY_TO));
     }
     let address = BrokerAddress { exchange: Text::new(), routing_key: plan.queue().clone() };
-    let case = Case {
+    let wiring = Wiring::of(&project.plans);
+    let endpoints = if asked.follow { Endpoints::across(plan, &wiring.reachable([plan])) } else { Endpoints::of(plan) };
+    let case = Arc::new(Case {
         state: Vec::new(),
         wait: Duration::ZERO,
         name: asked.route.to_owned(),
@@ -79,19 +88,47 @@ fn traced(dir: &Path, asked: &Options<'_>) -> Result<Exit, Exit> {
         before: Vec::new(),
         delivery: Delivery { tag: Tag(1), redelivered: false, address, message },
         at: SystemTime::now(),
-        parts: asked.participants.iter().map(|given| part(plan, given, limits)).collect::<Result<_, _>>()?,
+        parts: asked.participants.iter().map(|given| part(&endpoints, given, limits)).collect::<Result<_, _>>()?,
         expect: None,
+        conversation: None,
+    });
+    Ok(show(&match asked.follow {
+        true => follow(&case, &Conversation::of_case(plan, &case, endpoints, wiring), output::colours()),
+        false => trace(plan, &case, output::colours()),
+    }))
+}
+
+/// Traces a case of a route's test file.
+pub(super) fn case(dir: &Path, route: &str, name: &str) -> Result<Exit, Exit> {
+    let project = Project::load(dir, &Environment::offline());
+    let plan = project.plans.iter().find(|plan| plan.name() == route).filter(|_| project.is_sound());
+    let plan = plan.ok_or_else(|| output::no_route(&project, route))?;
+    let is_its_file = |path: &str| path.strip_suffix(".test.yaml") == plan.file().path.strip_suffix(".yaml");
+    let suite = Suite::load(dir, &project, is_its_file).map_err(|wrong| {
+        output::diagnostics(&wrong);
+        output::misuse(&format!("the tests are broken: {}", output::summary(&wrong)), None)
+    })?;
+    let cases = || suite.files.iter().flat_map(|file| &file.cases);
+    let Some(case) = cases().find(|case| case.name == name) else {
+        let similar = did_you_mean(name, cases().map(|case| case.name.as_str()));
+        let hint = similar.map(|similar| format!("did you mean `{similar}`?"));
+        return Err(output::misuse(&format!("the route `{route}` has no case `{name}`"), hint.as_deref()));
     };
-    let told = trace(plan, &Arc::new(case), output::colours());
-    match (output::data(&told.text), told.ending) {
-        (Exit::Good, Outcome::DeadLettered | Outcome::Kept) => Ok(Exit::Invalid),
-        (end, _) => Ok(end),
+    Ok(show(&match &case.conversation {
+        Some(conversation) => follow(case, conversation, output::colours()),
+        None => trace(plan, case, output::colours()),
+    }))
+}
+
+fn show(trace: &Trace) -> Exit {
+    match (output::data(&trace.text), trace.ending) {
+        (Exit::Good, Outcome::DeadLettered | Outcome::Kept) => Exit::Invalid,
+        (end, _) => end,
     }
 }
 
 /// Creates a participant that treats every message in the same way: it answers with a file, or it fails.
-fn part(plan: &Plan, (name, does): &(String, String), limits: &Limits) -> Result<Part, Exit> {
-    let endpoints = Endpoints::of(plan);
+fn part(endpoints: &Endpoints, (name, does): &(String, String), limits: &Limits) -> Result<Part, Exit> {
     let Some(role) = endpoints.role(name) else {
         let names = endpoints.names();
         let hint = match did_you_mean(name, names.iter().map(String::as_str)) {

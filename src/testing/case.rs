@@ -1,5 +1,6 @@
 //! Compiles test files: resolves every name against the route's plan, and reports every error with its place.
 
+mod conversation;
 mod http;
 
 use std::collections::BTreeMap;
@@ -22,6 +23,10 @@ use super::endpoints::{Endpoints, REPLY, Role};
 use super::json::{self, Json};
 use super::message::{ReadFile, Reader, Template};
 use super::model::{self, Fail, OneOrMany, OrNone};
+use super::wiring::Wiring;
+
+pub use conversation::Conversation;
+pub(crate) use conversation::ConversationTurn;
 
 /// The reply address, if a case names none.
 const REPLY_TO: &str = "amq.gen-test";
@@ -62,6 +67,8 @@ pub struct Case {
     pub parts: Vec<Part>,
     /// The expectations.
     pub expect: Option<Expect>,
+    /// The turns, if the case has any. They take the place of its message, participants and expectations.
+    pub conversation: Option<Conversation>,
 }
 
 /// A participant and its behavior.
@@ -132,9 +139,20 @@ pub struct Expect {
 /// # Errors
 /// Returns all errors in the file.
 pub fn compile(file: &SourceFile, plan: &Arc<Plan>, read: &ReadFile<'_>) -> Result<Cases, Vec<Diagnostic>> {
+    compile_among(file, plan, &Arc::new(Wiring::of(std::slice::from_ref(plan))), read)
+}
+
+/// Does the same among the other routes of a project, which conversations can reach.
+pub(super) fn compile_among(
+    file: &SourceFile,
+    plan: &Arc<Plan>,
+    wiring: &Arc<Wiring>,
+    read: &ReadFile<'_>,
+) -> Result<Cases, Vec<Diagnostic>> {
     let written: Vec<Spanned<model::Case>> = yaml::parse(file)?;
     let reader = Reader { file, read, limits: plan.limits(), wrong: Vec::new(), sent_files: Vec::new() };
-    let mut compiler = Compiler { plan, endpoints: Endpoints::of(plan), reader };
+    let mut compiler =
+        Compiler { plan: Arc::clone(plan), wiring: Arc::clone(wiring), endpoints: Endpoints::of(plan), reader };
     let cases: Vec<Arc<Case>> = written.iter().map(|case| Arc::new(compiler.case(case))).collect();
     let mut names: BTreeMap<&str, &Case> = BTreeMap::new();
     for case in &cases {
@@ -151,7 +169,9 @@ pub fn compile(file: &SourceFile, plan: &Arc<Plan>, read: &ReadFile<'_>) -> Resu
 }
 
 struct Compiler<'a> {
-    plan: &'a Plan,
+    /// The route of the file, or of the current turn.
+    plan: Arc<Plan>,
+    wiring: Arc<Wiring>,
     endpoints: Endpoints,
     reader: Reader<'a>,
 }
@@ -161,8 +181,8 @@ impl Compiler<'_> {
         let written = &whole.value;
         let default = model::Arrives::default();
         let arrives = written.arrives.as_ref().unwrap_or(&default);
-        let before = written.before.iter().map(|message| self.delivery(message, &default)).collect();
-        let delivery = self.delivery(&written.send, arrives);
+        let before = written.before.iter().map(|message| self.delivery(message, &default, None)).collect();
+        let delivery = self.delivery(&written.send, arrives, None);
         let parts = written.participants.0.iter().filter_map(|(name, script)| self.part(name, script)).collect();
         Case {
             name: written.name.value.clone(),
@@ -174,6 +194,7 @@ impl Compiler<'_> {
             wait: written.wait.as_ref().map_or(Duration::ZERO, |wait| self.duration(wait)),
             at: self.time(arrives.at.as_ref()),
             parts,
+            conversation: self.conversation(whole),
             sent_files: std::mem::take(&mut self.reader.sent_files),
             expect: written.expect.as_ref().map(|expect| self.expect(expect)),
         }
@@ -189,12 +210,15 @@ impl Compiler<'_> {
         })
     }
 
-    fn delivery(&mut self, written: &Spanned<model::Message>, arrives: &model::Arrives) -> Delivery {
+    fn delivery(&mut self, written: &Spanned<model::Message>, arrives: &model::Arrives, id: Option<&str>) -> Delivery {
         let template = self.reader.sent(&written.value, &written.span);
         let mut message = self.reader.message(&template, &written.value);
         let given = |name: &str| template.properties.as_ref().is_some_and(|(value, _)| value.get(name).is_some());
         if self.plan.reply().is_some() && !given("reply_to") {
             message.properties.reply_to = Some(Text::from(REPLY_TO));
+        }
+        if let (None, Some(id)) = (&message.properties.message_id, id) {
+            message.properties.message_id = Some(Text::from(id));
         }
         self.enter_over_http(&mut message, arrives);
         let exchange = Text::from(arrives.exchange.as_deref().unwrap_or_default());
@@ -206,7 +230,9 @@ impl Compiler<'_> {
         let role = self.endpoints.role(&name.value);
         if role.is_none() {
             let names = self.endpoints.names();
+            let homonyms = self.endpoints.homonyms(&name.value);
             let hint = match did_you_mean(&name.value, names.iter().map(String::as_str)) {
+                _ if !homonyms.is_empty() => format!("several routes have this step; write {}", homonyms.join(" or ")),
                 Some(similar) => format!("write `{similar}`"),
                 None if names.is_empty() => "the route sends no messages and calls no endpoints".to_owned(),
                 None => format!("the route sends to or calls {}", names.join(", ")),

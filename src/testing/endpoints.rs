@@ -18,6 +18,8 @@ pub struct Role {
     pub calls: bool,
     /// The step, if the name is a step's id.
     step: Option<String>,
+    /// The route of that step.
+    route: Option<String>,
     /// Its endpoints; empty for the reply to the sender.
     endpoints: Vec<Destination>,
 }
@@ -43,6 +45,16 @@ impl Role {
         self.has_only(|endpoint| endpoint.at_broker().is_none())
     }
 
+    /// Returns whether messages of this route can be for the participant.
+    pub(super) fn serves(&self, route: &str) -> bool {
+        self.route.as_deref().is_none_or(|own| own == route)
+    }
+
+    /// Returns the name of its step in the form `route#id`.
+    fn qualified(&self) -> Option<String> {
+        Some(format!("{}#{}", self.route.as_ref()?, self.step.as_ref()?))
+    }
+
     fn has_only(&self, is_wanted: impl Fn(&Destination) -> bool) -> bool {
         !self.endpoints.is_empty() && self.endpoints.iter().all(is_wanted)
     }
@@ -54,7 +66,7 @@ pub fn is_reply(to: &Address, reply_to: Option<&str>) -> bool {
 }
 
 /// All participants and steps of a plan.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Endpoints {
     roles: Vec<Role>,
     steps: BTreeSet<String>,
@@ -76,21 +88,57 @@ impl Endpoints {
                 let name = endpoint.to_string();
                 match roles.iter_mut().find(|role| role.step.is_none() && role.name == name) {
                     Some(role) => role.calls |= calls,
-                    None => roles.push(Role { name, calls, step: None, endpoints: vec![endpoint.clone()] }),
+                    None => {
+                        roles.push(Role { name, calls, step: None, route: None, endpoints: vec![endpoint.clone()] })
+                    }
                 }
             }
-            let step = Some(placed.id.to_string());
-            roles.insert(0, Role { name: placed.id.to_string(), calls, step, endpoints });
+            let (step, route) = (Some(placed.id.to_string()), Some(plan.name().to_owned()));
+            roles.insert(0, Role { name: placed.id.to_string(), calls, step, route, endpoints });
         }
         if plan.reply().is_some() {
-            roles.push(Role { name: REPLY.to_owned(), calls: false, step: None, endpoints: Vec::new() });
+            roles.push(Role { name: REPLY.to_owned(), calls: false, step: None, route: None, endpoints: Vec::new() });
         }
         Self { roles, steps }
     }
 
+    /// Collects those of several routes. A step of another route than `own` is named `route#id` if its id is ambiguous.
+    pub(crate) fn across(own: &Plan, all: &[&Plan]) -> Self {
+        let Self { roles, mut steps } = Self::of(own);
+        let (mut of_steps, mut of_endpoints): (Vec<Role>, Vec<Role>) =
+            roles.into_iter().partition(|role| role.step.is_some());
+        for other in all.iter().filter(|plan| plan.name() != own.name()).map(|plan| Self::of(plan)) {
+            steps.extend(other.steps);
+            for role in other.roles.into_iter().filter(|role| !role.endpoints.is_empty()) {
+                match of_endpoints.iter_mut().find(|known| known.name == role.name) {
+                    _ if role.step.is_some() => of_steps.push(role),
+                    Some(known) => known.calls |= role.calls,
+                    None => of_endpoints.push(role),
+                }
+            }
+        }
+        let names: Vec<String> = of_steps.iter().chain(&of_endpoints).map(|role| role.name.clone()).collect();
+        for role in of_steps.iter_mut().filter(|role| !role.serves(own.name())) {
+            if names.iter().filter(|name| **name == role.name).count() > 1 {
+                role.name = role.qualified().unwrap_or_default();
+            }
+        }
+        of_steps.append(&mut of_endpoints);
+        Self { roles: of_steps, steps }
+    }
+
+    /// Returns the names of the steps with this id, in backticks.
+    pub(super) fn homonyms(&self, id: &str) -> Vec<String> {
+        self.roles
+            .iter()
+            .filter(|role| role.step.as_deref() == Some(id))
+            .map(|role| format!("`{}`", role.name))
+            .collect()
+    }
+
     /// Returns the participant with this name. A step's id takes precedence over an endpoint.
     pub fn role(&self, name: &str) -> Option<Role> {
-        self.roles.iter().find(|role| role.name == name).cloned()
+        self.roles.iter().find(|role| role.name == name || role.qualified().as_deref() == Some(name)).cloned()
     }
 
     /// Returns the participant that receives messages to this address.

@@ -53,13 +53,18 @@ pub enum Fix {
 
 /// Returns all expectations that a case does not meet.
 pub fn judge(plan: &Plan, case: &Case, observed: &Observed) -> Vec<Mismatch> {
-    let mut judge = Judge { limits: plan.limits(), all: Vec::new() };
+    judge_among(&Endpoints::of(plan), plan.limits(), case, observed)
+}
+
+/// Does the same with these names of participants.
+pub(super) fn judge_among(endpoints: &Endpoints, limits: &Limits, case: &Case, observed: &Observed) -> Vec<Mismatch> {
+    let mut judge = Judge { limits, all: Vec::new() };
     judge.participants(case, observed);
     if let Some(expect) = &case.expect {
         judge.journey(expect, observed);
-        judge.messages(expect, observed, &Endpoints::of(plan));
+        judge.messages(expect, observed, endpoints);
     } else {
-        let fix = Some(Fix::Expect(proposal(observed, &Endpoints::of(plan), plan.limits())));
+        let fix = Some(Fix::Expect(proposal(observed, endpoints, limits)));
         judge.differs("expect", &case.span, "an expectation; `--update` writes it", None, fix);
     }
     judge.all

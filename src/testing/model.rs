@@ -26,7 +26,9 @@ pub struct Case {
     /// `{ chat: { s-1: { asked: 2 } } }`.
     #[serde(default)]
     pub state: Named<Named<Json>>,
-    /// The message to process. If the route replies, the message has a `reply_to` unless `properties` say otherwise.
+    /// The message to process, unless the case has `turns`. If the route replies, the message has a `reply_to` unless
+    /// `properties` say otherwise.
+    #[serde(default = "unwritten")]
     pub send: Spanned<Message>,
     /// The time that passes after the message, such as `10m`. Groups of an `aggregate` that expire in this time are
     /// complete, and messages that have waited this long in a `resequence` continue.
@@ -41,6 +43,49 @@ pub struct Case {
     #[serde(default)]
     pub participants: Named<OneOrMany<Answer>>,
     /// The expectations. Everything that is not listed is not checked.
+    #[serde(default)]
+    pub expect: Option<Spanned<Expect>>,
+    /// The turns of a conversation. Their messages pass through all routes that they reach, and the store and the clock
+    /// continue from turn to turn. The case can then have only `name`, `state` and `arrives` besides.
+    #[serde(default)]
+    pub turns: Option<Spanned<Vec<Spanned<Turn>>>>,
+}
+
+impl Case {
+    /// Returns whether the case has the key `send`.
+    pub(super) fn has_send(&self) -> bool {
+        self.send.span != unwritten().span
+    }
+}
+
+/// Returns the empty message of a case or turn without `send`.
+pub(super) fn unwritten() -> Spanned<Message> {
+    Spanned { value: Message::default(), span: 0..0 }
+}
+
+/// A turn of a conversation: a message or a wait, and the expectations. Steps of all routes that the conversation reaches
+/// can be named. Write `route#id` if several of them have the same id.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct Turn {
+    /// The route that receives the message; the route of the test file if omitted.
+    #[serde(default)]
+    pub route: Option<Spanned<String>>,
+    /// The message. A turn without one only waits.
+    #[serde(default)]
+    pub send: Option<Spanned<Message>>,
+    /// The delivery of the message, without `at`. For the route of the test file, the default is that of the case.
+    #[serde(default)]
+    pub arrives: Option<Arrives>,
+    /// The time that passes after the message, such as `10m`.
+    #[serde(default)]
+    pub wait: Option<Spanned<String>>,
+    /// The responses of endpoints during this turn. A reply takes the place of a route that would be called.
+    #[serde(default)]
+    pub participants: Named<OneOrMany<Answer>>,
+    /// The expectations. `sent` may omit messages between routes. The outcome is that of the first message that fails in
+    /// any route, or else that of the turn's message.
     #[serde(default)]
     pub expect: Option<Spanned<Expect>>,
 }

@@ -9,7 +9,7 @@ use crate::message::{Failure, Kind, Message, Text, header_names};
 use crate::route::ports::fake::World;
 use crate::route::ports::{not_answered, not_sent};
 
-use super::case::{Act, Case};
+use super::case::{Act, Case, Part};
 use super::endpoints::{Endpoints, is_reply};
 use super::http;
 use super::model::Fail;
@@ -22,6 +22,8 @@ pub struct Participants {
     endpoints: Endpoints,
     reply_to: Option<Text>,
     queue: Text,
+    /// The route that sends, if the case has several.
+    route: Option<String>,
     recorder: Arc<Recorder>,
     state: Mutex<State>,
 }
@@ -52,7 +54,29 @@ impl Participants {
     pub fn new(case: Arc<Case>, queue: &Text, endpoints: Endpoints, recorder: Arc<Recorder>) -> Self {
         let reply_to = case.delivery.message.properties.reply_to.clone();
         let state = State { turns: vec![0; case.parts.len()], before: true, ..State::default() };
-        Self { case, endpoints, reply_to, queue: queue.clone(), recorder, state: Mutex::new(state) }
+        Self { case, endpoints, reply_to, queue: queue.clone(), route: None, recorder, state: Mutex::new(state) }
+    }
+
+    /// Limits them to the messages of one route in a turn.
+    pub(super) fn in_conversation(self, route: &str) -> Self {
+        self.state().before = false;
+        Self { route: Some(route.to_owned()), ..self }
+    }
+
+    /// Returns the case.
+    pub(super) fn case(&self) -> &Arc<Case> {
+        &self.case
+    }
+
+    /// Returns whether the case has a participant for a request of the current step.
+    pub(super) fn has_part(&self, to: &Address) -> bool {
+        self.part(to, self.recorder.step().as_deref()).is_some()
+    }
+
+    fn part(&self, to: &Address, step: Option<&str>) -> Option<(usize, &Part)> {
+        self.case.parts.iter().enumerate().find(|(_, Part { role, .. })| {
+            self.route.as_ref().is_none_or(|route| role.serves(route)) && role.takes(to, step, self.reply_to.as_deref())
+        })
     }
 
     /// Returns the current state.
@@ -62,8 +86,7 @@ impl Participants {
 
     /// Returns the response of the participant to its next message, or `None` if there is no such participant.
     fn next(&self, to: &Address, step: Option<&str>, message: &Message) -> Option<&Act> {
-        let reply_to = self.reply_to.as_deref();
-        let (index, part) = self.case.parts.iter().enumerate().find(|(_, part)| part.role.takes(to, step, reply_to))?;
+        let (index, part) = self.part(to, step)?;
         let mut state = self.state();
         if state.before {
             let replies = |act: &&Act| !matches!(act, Act::Fail(_));

@@ -13,7 +13,7 @@ use futures_util::FutureExt;
 
 use crate::endpoint::store::Name;
 use crate::endpoint::{BrokerAddress, Delivery, Tag};
-use crate::message::{Failure, Kind, Message, Text, Value};
+use crate::message::{Failure, Kind, Limits, Message, Text, Value};
 use crate::route::dead_letter;
 use crate::route::engine::inbound::{Opened, open};
 use crate::route::engine::reply::send;
@@ -67,7 +67,7 @@ pub struct Observed {
     pub hits: BTreeSet<Hit>,
 }
 
-/// Runs a case.
+/// Runs a case without turns.
 pub fn run(plan: &Plan, case: &Arc<Case>) -> Observed {
     observe(plan, case, &Arc::new(Recorder::default()))
 }
@@ -83,10 +83,7 @@ fn observe(plan: &Plan, case: &Arc<Case>, recorder: &Arc<Recorder>) -> Observed 
     let participants =
         Arc::new(Participants::new(Arc::clone(case), plan.queue(), Endpoints::of(plan), Arc::clone(recorder)));
     let fake = Fake::among(Arc::clone(&participants) as Arc<dyn World>);
-    fake.advance(case.at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default());
-    for (name, value) in &case.state {
-        fake.put(name.clone(), conversation::record(value));
-    }
+    prepare(&fake, case);
     let mut simulator = Simulator { plan, fake: &fake, recorder, participants: &participants, timers: Vec::new() };
     for earlier in &case.before {
         simulator.complete(earlier);
@@ -96,11 +93,23 @@ fn observe(plan: &Plan, case: &Arc<Case>, recorder: &Arc<Recorder>) -> Observed 
     let mut journey = simulator.complete(&case.delivery);
     simulator.wait(case.wait, &mut journey);
     let seen = std::mem::take(&mut *participants.state());
-    let records = fake.records().into_iter().filter(|(name, _)| conversation::state_of(name).is_some());
-    let state = records.filter_map(|(name, record)| Some((name, conversation::value(&record, plan.limits())?)));
-    let state = state.collect();
+    let state = conversations(&fake, plan.limits());
     let lost_replies = fake.lost_replies().split_off(lost);
     Observed { journey, seen, state, log: fake.logged().split_off(logged), lost_replies, hits: recorder.hits() }
+}
+
+/// Sets the clock and the store for the beginning of a case.
+pub(super) fn prepare(fake: &Fake, case: &Case) {
+    fake.advance(case.at.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default());
+    for (name, value) in &case.state {
+        fake.put(name.clone(), conversation::record(value));
+    }
+}
+
+/// Returns the state of all conversations in the store.
+pub(super) fn conversations(fake: &Fake, limits: &Limits) -> Vec<(Name, Value)> {
+    let records = fake.records().into_iter().filter(|(name, _)| conversation::state_of(name).is_some());
+    records.filter_map(|(name, record)| Some((name, conversation::value(&record, limits)?))).collect()
 }
 
 /// The messages of one case, and those that they cause in the route's own queue.
@@ -151,7 +160,7 @@ impl Simulator<'_> {
 }
 
 /// Processes a message until it has an outcome.
-fn journey(plan: &Plan, delivery: &Delivery, fake: &Fake, recorder: &Recorder) -> Journey {
+pub(super) fn journey(plan: &Plan, delivery: &Delivery, fake: &Fake, recorder: &Recorder) -> Journey {
     let mut delays = Vec::new();
     let mut losses = 0;
     let Opened { delivery: mut now, mut tried, .. } = open(delivery.clone(), plan.name(), fake.signer());

@@ -13,7 +13,8 @@ use super::case::{self, Cases};
 use super::coverage::{self, Item, Part};
 use super::judge::{self, Mismatch};
 use super::recorder::Hit;
-use super::simulator;
+use super::wiring::Wiring;
+use super::{simulator, turns};
 
 /// The test files of a project, ready to run.
 #[derive(Debug, Default)]
@@ -55,6 +56,7 @@ impl Suite {
         let read = |path: &str| std::fs::read(folder.join(path)).map_err(|error| error.to_string());
         let files = test_files(folder, &project.settings.directories, &mut wrong);
         wrong.retain(|one: &Diagnostic| is_selected(&one.file.path));
+        let wiring = Arc::new(Wiring::of(&project.plans));
         for (name, file) in files.iter().filter(|(_, file)| is_selected(&file.path)) {
             let Some(plan) = project.plans.iter().find(|plan| plan.name() == name) else {
                 let message = format!("there is no route `{name}` to test");
@@ -66,7 +68,7 @@ impl Suite {
                 });
                 continue;
             };
-            match case::compile(file, plan, &read) {
+            match case::compile_among(file, plan, &wiring, &read) {
                 Ok(cases) => suite.files.push(cases),
                 Err(found) => wrong.extend(found),
             }
@@ -78,7 +80,9 @@ impl Suite {
     /// Runs the cases whose name, in the form `route: case`, is wanted.
     pub fn run(&self, is_wanted: impl Fn(&str) -> bool) -> Report<'_> {
         let began = Instant::now();
-        let mut hits: BTreeMap<&str, BTreeSet<Hit>> = BTreeMap::new();
+        let mut hits: BTreeMap<String, BTreeSet<Hit>> = BTreeMap::new();
+        let mut reach =
+            |plan: &Plan, more| hits.entry(plan.name().to_owned()).or_default().extend::<BTreeSet<Hit>>(more);
         let mut files = Vec::new();
         for cases in &self.files {
             let mut results = Vec::new();
@@ -87,9 +91,15 @@ impl Suite {
                     continue;
                 }
                 let began = Instant::now();
-                let observed = simulator::run(&cases.plan, case);
-                let mismatches = judge::judge(&cases.plan, case, &observed);
-                hits.entry(cases.plan.name()).or_default().extend(observed.hits);
+                let mismatches = match &case.conversation {
+                    Some(conversation) => turns::judge(case, conversation, &mut reach),
+                    None => {
+                        let observed = simulator::run(&cases.plan, case);
+                        let mismatches = judge::judge(&cases.plan, case, &observed);
+                        reach(&cases.plan, observed.hits);
+                        mismatches
+                    }
+                };
                 results.push((index, mismatches, began.elapsed()));
             }
             files.push(FileReport { cases, results });

@@ -17,14 +17,16 @@ use crate::route::engine::sequence::Placed;
 use crate::route::engine::variables;
 use crate::route::notation::spell;
 
-use super::case::Case;
+use super::case::{Case, Conversation};
 use super::diff::{self, Difference};
 use super::emit::lines_of_xml;
 use super::endpoints::Endpoints;
-use super::recorder::{Event, identity};
+use super::network::{Leg, Traffic};
+use super::participants::State;
+use super::recorder::{Event, Recorder, identity};
 use super::report::paint;
-use super::simulator;
-use super::simulator::Observed;
+use super::simulator::{self, Journey};
+use super::turns;
 
 /// Maximum number of lines that are shown of a document.
 const LINES: usize = 60;
@@ -41,11 +43,39 @@ pub struct Trace {
 /// Runs a case and describes how its message is processed. Only the first attempt is shown step by step.
 pub fn trace(plan: &Plan, case: &Arc<Case>, colours: bool) -> Trace {
     let (observed, events) = simulator::record(plan, case);
+    let text = describe(plan, &case.delivery.message, (&observed.journey, &observed.seen), &events, colours);
+    Trace { ending: observed.journey.ending, text }
+}
+
+/// Plays a conversation, and describes each message in each route. The outcome is that of the first one that fails.
+pub(crate) fn follow(case: &Case, conversation: &Conversation, colours: bool) -> Trace {
+    let (mut parts, mut failed) = (Vec::new(), None);
+    turns::play(case, conversation, Recorder::recording, |turn, Traffic { mut legs, overflow, .. }, _| {
+        if conversation.turns.len() > 1 {
+            parts.push(paint(&format!("== {} ==\n", turn.case.name), AnsiColor::Magenta, colours));
+        }
+        legs.sort_by_key(|leg| leg.position);
+        for Leg { plan, message, journey, seen, recorder, .. } in &legs {
+            parts.push(describe(plan, message, (journey, seen), &recorder.events(), colours));
+        }
+        failed = failed.or(legs.iter().find(|leg| leg.has_failed()).map(|leg| leg.journey.ending));
+        if let Some(limit) = overflow {
+            parts.push(paint(&format!("stopped at {limit}\n"), AnsiColor::Red, colours));
+            failed = failed.or(Some(Outcome::Kept));
+        }
+    });
+    Trace { ending: failed.unwrap_or(Outcome::Delivered), text: parts.join("\n") }
+}
+
+/// The end of a message, and the messages that it has caused.
+type Results<'a> = (&'a Journey, &'a State);
+
+fn describe(plan: &Plan, message: &Message, results: Results<'_>, events: &[Event], colours: bool) -> String {
     let mut teller =
         Teller { plan, colours, out: String::new(), depth: 0, before: Vec::new(), branches: branches(plan) };
     // Writing to a string does not fail.
-    let _ = teller.all(case, &observed, &events);
-    Trace { ending: observed.journey.ending, text: teller.out }
+    let _ = teller.all(message, results, events);
+    teller.out
 }
 
 /// Returns the name of each branch by its identity.
@@ -75,10 +105,9 @@ impl Teller<'_> {
         self.line(&text)
     }
 
-    fn all(&mut self, case: &Case, observed: &Observed, events: &[Event]) -> fmt::Result {
+    fn all(&mut self, message: &Message, results: Results<'_>, events: &[Event]) -> fmt::Result {
         let plan = self.plan;
         writeln!(self.out, "route {} ({})", plan.name(), plan.file().path)?;
-        let message = &case.delivery.message;
         let kind = message.properties.content_type.as_deref().unwrap_or("no content type");
         writeln!(self.out, "message of {} bytes, {kind}", message.body.len())?;
         self.document(message)?;
@@ -91,7 +120,7 @@ impl Teller<'_> {
             self.event(event)?;
         }
         (self.depth, self.before) = (0, Vec::new());
-        self.end(observed)
+        self.end(results)
     }
 
     fn event(&mut self, event: &Event) -> fmt::Result {
@@ -181,8 +210,7 @@ impl Teller<'_> {
         Ok(())
     }
 
-    fn end(&mut self, observed: &Observed) -> fmt::Result {
-        let journey = &observed.journey;
+    fn end(&mut self, (journey, seen): Results<'_>) -> fmt::Result {
         let endpoints = Endpoints::of(self.plan);
         writeln!(self.out)?;
         if let Some(failure) = &journey.failure {
@@ -195,15 +223,15 @@ impl Teller<'_> {
                 self.line(&place)?;
             }
         }
-        for stranger in &observed.seen.strangers {
+        for stranger in &seen.strangers {
             self.line(&format!("set the reply of `{stranger}` with `--participant {stranger}=FILE`"))?;
         }
-        for (to, message) in &observed.seen.taken {
+        for (to, message) in &seen.taken {
             let name = endpoints.at(to, None).map(|role| role.name.clone()).unwrap_or_default();
             self.line(&format!("sent by {name} to {}", address(to)))?;
             self.document(message)?;
         }
-        for reply in &observed.seen.replies {
+        for reply in &seen.replies {
             let error = reply.headers.get(header_names::ERROR).and_then(Field::as_str);
             match error {
                 Some(error) => self.line(&format!("reported to the sender: {error}"))?,

@@ -45,7 +45,11 @@ pub fn update(cases: &Cases, results: &[(usize, Vec<Mismatch>, std::time::Durati
                         false => (at..at, format!("{name}: {word}\n{}", " ".repeat(column(file, at)))),
                     });
                 }
-                Some(Fix::Expect(members)) => edits.push(expectation(file, &content(file, &case.whole), members)),
+                Some(Fix::Expect(members)) => {
+                    // In a conversation, the mismatch is at its turn.
+                    let whole = if case.conversation.is_some() { &mismatch.span } else { &case.whole };
+                    edits.push(expectation(file, &content(file, whole), members));
+                }
             }
         }
     }

@@ -1,5 +1,7 @@
 //! `trunkline test` and `trunkline trace` run whole routes without a broker.
 
+mod conversations;
+
 use std::path::Path;
 use std::sync::Arc;
 

@@ -7,7 +7,7 @@ use super::topic;
 
 /// The way in which an exchange compares a message with its bindings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     Direct,
     Topic,
     Fanout,
@@ -15,7 +15,7 @@ pub(super) enum Kind {
 }
 
 impl Kind {
-    pub(super) fn parse(name: &str) -> Option<Self> {
+    pub(crate) fn parse(name: &str) -> Option<Self> {
         [Self::Direct, Self::Topic, Self::Fanout, Self::Headers].into_iter().find(|kind| kind.name() == name)
     }
 
@@ -32,18 +32,18 @@ impl Kind {
 
 /// An exchange with its bindings.
 #[derive(Debug)]
-pub(super) struct Exchange {
-    pub(super) kind: Kind,
+pub(crate) struct Exchange {
+    pub(crate) kind: Kind,
     bindings: Vec<Binding>,
 }
 
 impl Exchange {
-    pub(super) fn new(kind: Kind) -> Self {
+    pub(crate) fn new(kind: Kind) -> Self {
         Self { kind, bindings: Vec::new() }
     }
 
     /// Binds a queue. Repeated bindings change nothing. The error is one sentence.
-    pub(super) fn bind(&mut self, binding: &Binding) -> Result<(), String> {
+    pub(crate) fn bind(&mut self, binding: &Binding) -> Result<(), String> {
         let mode = binding.arguments.get(MATCH);
         if self.kind == Kind::Headers && mode.is_some_and(|mode| !matches!(mode.as_str(), Some("all" | "any"))) {
             return Err(format!(
@@ -68,7 +68,7 @@ impl Exchange {
     }
 
     /// Returns the queues for a message, each one once.
-    pub(super) fn queues(&self, routing_key: &str, headers: &Headers) -> Vec<Text> {
+    pub(crate) fn queues(&self, routing_key: &str, headers: &Headers) -> Vec<Text> {
         let mut queues: Vec<Text> = Vec::new();
         for binding in &self.bindings {
             let fits = match self.kind {

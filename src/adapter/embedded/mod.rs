@@ -5,7 +5,7 @@
 mod arguments;
 mod broker;
 mod death;
-mod exchange;
+pub(crate) mod exchange;
 mod publish;
 mod queue;
 mod session;
