@@ -45,7 +45,7 @@ impl Running {
         store: Option<Arc<dyn Store>>,
     ) -> Result<(), String> {
         if let Some(store) = &store {
-            self.targets.share_rates(Arc::clone(store));
+            self.targets.share(Arc::clone(store));
         }
         if http.listeners.is_empty() {
             return Ok(());

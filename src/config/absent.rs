@@ -95,6 +95,8 @@ fn stand_in(root: &Value, path: &[String]) -> Option<&'static str> {
         ["http", .., "url" | "token_url" | "jwks_url" | "issuer" | "proxy"] => Some("http://localhost"),
         ["http", .., "api_keys", _] => Some("0000000000000000000000000000000000000000000000000000000000000000"),
         ["http", .., "bearer" | "user" | "password" | "client_id" | "client_secret" | "verify_token" | "audience"]
+        | ["http", "targets", _, "oauth", "refresh_token"]
+        | ["http", "targets", _, "session", "headers" | "body", _]
         | ["http", "targets", _, "headers", _] => Some("absent"),
         [signature @ .., "secrets", _] => {
             let has = |key: &str, word: &str| text(root, &[signature, &[key]].concat()) == Some(word);

@@ -1,6 +1,7 @@
 //! A project on disk: its settings, its files and the compiled result, and the output of diagnostics.
 
 mod absent;
+mod commons;
 mod decode;
 mod environment;
 pub(crate) mod files;
@@ -18,6 +19,7 @@ mod layers;
 pub(crate) mod raw;
 mod units;
 mod unused;
+mod values;
 
 pub(crate) use absent::Purpose;
 pub use environment::Environment;

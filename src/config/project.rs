@@ -8,12 +8,13 @@ use crate::connector;
 use crate::contract::{Files, Registry};
 use crate::diagnostic::{Diagnostic, Severity, SourceFile, codes};
 use crate::endpoint::external::Links;
-use crate::route::{Library, Plan, SubRoutes, check_set, compile};
-use crate::transform::{Transform, Transforms, Use};
+use crate::route::compile::compile_with;
+use crate::route::{Library, Plan, SubRoutes, check_set};
+use crate::transform::{Scope, Transform, Transforms, Use};
 
 use super::environment::Environment;
 use super::settings::{Directories, Settings};
-use super::{files, http, unused};
+use super::{commons, files, http, unused};
 
 /// The name of the settings file.
 pub const SETTINGS_FILE: &str = "trunkline.yaml";
@@ -54,6 +55,8 @@ pub struct Sources {
     pub steps: BTreeMap<String, SourceFile>,
     /// Transforms by name.
     pub transforms: BTreeMap<String, SourceFile>,
+    /// Files of jq functions by name.
+    pub functions: BTreeMap<String, SourceFile>,
     /// Schema files by their path below the folder of schemas.
     pub schemas: Files,
 }
@@ -75,7 +78,10 @@ impl Sources {
         let routes = named(&directories.routes);
         let steps = named(&directories.steps);
         let transforms = named(&directories.transforms);
-        Self { routes, steps, transforms, schemas: files::schemas(folder, &directories.schemas, wrong) }
+        let functions = files::below(folder, &directories.transforms, &[".jq"], wrong).into_iter();
+        let functions =
+            functions.filter_map(|(path, file)| Some((path.strip_suffix(".jq")?.to_owned(), file))).collect();
+        Self { routes, steps, transforms, functions, schemas: files::schemas(folder, &directories.schemas, wrong) }
     }
 }
 
@@ -90,8 +96,10 @@ impl Project {
         let sources = Sources::read(folder, &settings.directories, &mut wrong);
         let mut project = Self::compile(settings, &sources, wrong);
         if !is_known {
-            // Routes may refer to listeners, callers and targets that the broken settings have.
-            project.diagnostics.retain(|found| found.code != codes::HTTP_UNKNOWN);
+            // Routes may refer to listeners, callers, targets and values that the broken settings have.
+            project
+                .diagnostics
+                .retain(|found| found.code != codes::HTTP_UNKNOWN && !found.message.contains("`$values."));
         }
         project
     }
@@ -104,10 +112,11 @@ impl Project {
             diagnostics.push(diagnostic.hint("name a project's folder with `--dir`, or write a `routes/NAME.yaml`"));
         }
         let contracts = settings.contracts(sources);
+        let commons = commons::compile(&settings, sources, &contracts, &mut diagnostics);
         let mut transforms = Transforms::new();
         let mut broken_transforms = BTreeSet::new();
         for (name, file) in &sources.transforms {
-            match Transform::compile(name, file, &contracts) {
+            match Transform::compile_in(Scope::new(&contracts, &commons.definitions), name, file) {
                 Ok(transform) => drop(transforms.insert(name.clone(), Arc::new(transform))),
                 Err(wrong) => {
                     broken_transforms.insert(name.clone());
@@ -131,7 +140,7 @@ impl Project {
         };
         let mut plans = Vec::new();
         for (name, file) in &sources.routes {
-            let (plan, wrong) = compile(name, file, &library);
+            let (plan, wrong) = compile_with(name, file, &library, &commons);
             plans.extend(plan.map(Arc::new));
             diagnostics.extend(wrong);
         }

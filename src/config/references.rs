@@ -20,9 +20,9 @@ pub(super) struct References {
 }
 
 impl References {
-    /// Adds the references of a file. Ignores a file that is not YAML, because its compiler reports that.
+    /// Adds the references of a file. A file that is not YAML has only those of its programs.
     pub(super) fn add(&mut self, file: &SourceFile) {
-        let Ok(Scan(pairs)) = yaml::parse(file) else { return };
+        let pairs = yaml::parse(file).map(|Scan(pairs)| pairs).unwrap_or_default();
         for (key, value) in pairs {
             match key.as_str() {
                 "run" => drop(self.steps.insert(value)),
@@ -34,6 +34,8 @@ impl References {
         // SOAP headers, `fromxml` and `toxml` name an element, anywhere in the file.
         let words = file.text.split(|character: char| character.is_whitespace() || "\"'()[]{},".contains(character));
         words.filter(|word| word.contains('#')).for_each(|word| self.add_contract(word));
+        let arguments = file.text.split("schema(").skip(1).filter_map(|rest| rest.split('"').nth(1));
+        arguments.for_each(|reference| self.add_contract(reference.trim_end_matches('\\')));
     }
 
     fn add_contract(&mut self, reference: &str) {

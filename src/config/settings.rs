@@ -18,6 +18,7 @@ use super::http::Http;
 use super::project::Sources;
 use super::store::Store;
 use super::units::{Duration, Size};
+use super::values::Values;
 use crate::connector::{self, Connector};
 use crate::contract::Registry;
 use crate::endpoint::topology::QueueSizes;
@@ -52,6 +53,8 @@ pub struct Settings {
     pub http: Http,
     /// The folders that routes read and write.
     pub file: connector::file::Settings,
+    /// The values that mappings and expressions read as `$values`, such as the name of a model. They are no secrets.
+    pub values: Values,
     /// The log, on stderr.
     pub log: logs::Settings,
     /// The shutdown of the bus.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use crate::endpoint::settings::{SIZE_UNITS, parse_duration, parse_size};
 
-/// A duration: digits and `ms`, `s`, `m` or `h`, such as `250ms`, `5s` or `2m`.
+/// A duration: digits and `ms`, `s`, `m`, `h` or `d`, such as `250ms`, `5s` or `2m`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Duration(pub std::time::Duration);
 
@@ -84,7 +84,7 @@ written_as_text!(
     Duration,
     |text| parse_duration(text).map(Duration),
     "a duration such as `250ms`, `5s`, `2m` or `1h`",
-    "^[0-9]+(ms|s|m|h)$"
+    "^[0-9]+(ms|s|m|h|d)$"
 );
 written_as_text!(
     Size,

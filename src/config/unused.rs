@@ -25,7 +25,7 @@ pub(super) fn unused(sources: &Sources, contracts: &Registry) -> Vec<Diagnostic>
             warnings.push(warning(file, message, "use it in a step such as `- transform: …`, or remove the file"));
         }
     }
-    sources.transforms.values().for_each(|file| used.add(file));
+    sources.transforms.values().chain(sources.functions.values()).for_each(|file| used.add(file));
     let needed: BTreeSet<_> =
         used.contracts.iter().flat_map(|name| contracts.files_of(name)).map(|file| file.path).collect();
     for name in contracts.names() {

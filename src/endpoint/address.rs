@@ -114,7 +114,7 @@ pub struct HttpRequest {
     pub method: Text,
     /// The encoded path with its query.
     pub path: Text,
-    /// Whether the target has returned the path as a link: a complete URL, a path from the root of its host, or a path
+    /// Whether the path is a link from the target or from a message: a complete URL, a path from the root of its host, or a path
     /// from the URL of the target that begins with `./`.
     pub is_link: bool,
     /// The headers, in addition to those of the target.
@@ -125,6 +125,8 @@ pub struct HttpRequest {
     pub is_repeatable: bool,
     /// Whether the body is an envelope that the bus has written, to which the target's header elements are added.
     pub is_soap: bool,
+    /// The statuses which show that the target is unavailable for all messages.
+    pub pause_on: Vec<u16>,
 }
 
 impl fmt::Display for Address {

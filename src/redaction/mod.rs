@@ -135,12 +135,12 @@ pub(crate) fn read<T>(
         }
         let mut redacted = answer.clone();
         Secrets::default().with(marked(answer)).redact(&mut redacted, limits.body_bytes);
-        let Failure { reason, path, violations, author, fault, .. } =
+        let Failure { reason, path, violations, author, fault, answer, .. } =
             reader(&redacted).err().unwrap_or_else(|| Failure {
                 author: Author::Reporter(Box::default()),
                 ..Failure::permanent(failure.kind, "the answer is refused because of a value that contains a secret")
             });
-        Failure { reason, path, violations, author, fault, ..failure }
+        Failure { reason, path, violations, author, fault, answer, ..failure }
     })
 }
 

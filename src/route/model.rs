@@ -9,7 +9,7 @@ use serde::de::{self, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use crate::diagnostic::yaml::Spanned;
-use crate::endpoint::settings::Endpoint;
+use crate::endpoint::settings::{Endpoint, omitted};
 
 use super::kind::SourceKind;
 use super::pattern;
@@ -45,7 +45,7 @@ pub struct Route {
     /// only the messages with its key. Excludes `ordered`.
     #[serde(default)]
     pub ordered_by: Option<Spanned<String>>,
-    /// The error handling of the route: its retries and its circuit breaker.
+    /// The error handling of the route: its retries, its circuit breaker, and its steps before a dead letter.
     #[serde(default)]
     pub on_error: OnError,
 }
@@ -119,11 +119,6 @@ impl ErrorBody {
     }
 }
 
-/// Returns a text that has no place in the file.
-fn omitted() -> Spanned<String> {
-    Spanned { value: String::new(), span: 0..0 }
-}
-
 /// The error handling of a route. Transient failures are retried immediately, and then after delays. A message that
 /// fails permanently, or after the last retry, becomes a dead letter in `<queue>.dlq`.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
@@ -135,6 +130,10 @@ pub struct OnError {
     /// The circuit breaker for failing endpoints, or `off` to disable it.
     #[serde(default)]
     pub breaker: BreakerSetting,
+    /// Steps that run after the last retry, directly before the message becomes a dead letter, for example to apologize to
+    /// the customer. They start with the original message, and can read `$failure`. If they fail, the dead letter says so.
+    #[serde(default)]
+    pub finally: Steps,
 }
 
 /// The setting `breaker`: a circuit breaker, or `off`.

@@ -134,6 +134,14 @@ impl Breakers {
         Failure { unavailable: self.is_open(at), ..failure }
     }
 
+    /// Records that an endpoint refuses all messages, for example because of the login. Its circuit opens at once.
+    pub(super) fn refused(&self, at: &Address, message: Identity, reason: &str) {
+        if let Some(settings) = &self.settings {
+            let at_once = Breaker { failures: 1, ..*settings };
+            self.observe(at, |circuit| circuit.failed(message, Instant::now(), &at_once, (Kind::Participant, reason)));
+        }
+    }
+
     fn is_open(&self, at: &Address) -> bool {
         let Some((index, _)) = self.find(at) else { return false };
         self.state().circuits.get(index).is_some_and(|circuit| circuit.next_round().is_some())

@@ -86,6 +86,16 @@ pub trait CompiledRoute: Send + Sync + 'static {
         progress: &'a Progress,
         ports: &'a dyn Ports,
     ) -> BoxFuture<'a, Processed>;
+    /// Runs the steps before a dead letter. Resolves when everything that they sent is confirmed.
+    fn finish<'a>(
+        &'a self,
+        _: &'a Delivery,
+        _: &'a Failure,
+        _: &'a Progress,
+        _: &'a dyn Ports,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(std::future::ready(Ok(())))
+    }
 }
 
 /// Returns routes as trait objects.
@@ -189,5 +199,15 @@ impl CompiledRoute for Plan {
         ports: &'a dyn Ports,
     ) -> BoxFuture<'a, Processed> {
         Box::pin(self.process(delivery, progress, ports))
+    }
+
+    fn finish<'a>(
+        &'a self,
+        delivery: &'a Delivery,
+        failure: &'a Failure,
+        progress: &'a Progress,
+        ports: &'a dyn Ports,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(self.finish(delivery, failure, progress, ports, None))
     }
 }

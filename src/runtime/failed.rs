@@ -5,12 +5,15 @@
 
 use std::panic::AssertUnwindSafe;
 
+use futures_util::FutureExt;
+
 use crate::endpoint::{BrokerAddress, Delivery, SendError};
 use crate::message::{Failure, Kind, Message};
 use crate::route::Outcome;
 use crate::route::engine::reply::{keep, send};
+use crate::route::ports::{Handler, Ports};
 use crate::route::recovery::answers::unload;
-use crate::route::recovery::dead_letter::PastFailure;
+use crate::route::recovery::dead_letter::{PastFailure, note_finally};
 use crate::route::recovery::retry_decision::RetryDecision;
 use crate::route::{Origin, without_headers};
 use crate::route::{dead_letter, error_reply};
@@ -62,7 +65,16 @@ impl Context {
             };
             failure.reason = format!("{}; moving it to queue `{}` failed: {refused}", failure.reason, wait.routing_key);
         }
-        let letter = dead_letter(message, &failure, past, &origin, self.ports.sink.frame_max());
+        let mut letter = dead_letter(message, &failure, past, &origin, self.ports.sink.frame_max());
+        let finished = AssertUnwindSafe(self.compiled.finish(delivery, &failure, origin.progress, &self.ports));
+        match finished.catch_unwind().await.unwrap_or_else(|panic| Err(self.panicked(&*panic))) {
+            Ok(()) => {}
+            Err(own) if own.kind == Kind::Connection => return Err(Lost(own.reason)),
+            Err(own) => {
+                self.ports.handled(Handler::Finally, Some(&message.properties), &own);
+                note_finally(&mut letter, &own);
+            }
+        }
         // `IfRejected::Bare` retries until the letter is in its queue.
         let _placed = self.place(&self.compiled.dead_letters(), letter, IfRejected::Bare).await?;
         self.status.queues.buried(message.body.len());

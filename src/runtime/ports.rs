@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use crate::endpoint::external::Host;
 use crate::endpoint::store::{Change, Claim, Key, Name, Record, WhenFull};
-use crate::endpoint::{Address, BoxFuture, BrokerAddress, Connector, Refusal, Sink};
+use crate::endpoint::{Address, BoxFuture, BrokerAddress, Connector, Refusal, STATUS, Sink};
 use crate::message::{Class, Failure, Kind, Message, Properties, Stage, Text};
 use crate::route::ports::Identity;
 use crate::route::ports::signer::Signer;
@@ -151,7 +151,12 @@ impl LivePorts {
                 Ok(answer) => {
                     status.metrics.call.record(started.elapsed());
                     tell(&tap, &status, || What::Answered(answer.clone()));
-                    status.breakers.succeeded(&at);
+                    match pausing_status(&at, &answer) {
+                        Some(pausing) => {
+                            status.breakers.refused(&at, asker, &format!("it answers with status {pausing}"))
+                        }
+                        None => status.breakers.succeeded(&at),
+                    }
                     Ok(answer)
                 }
                 Err(refusal) if matches!(at, Address::External(_)) && refusal.is_about_message() => {
@@ -264,6 +269,13 @@ impl Ports for LivePorts {
     fn log(&self, level: tracing::Level, properties: &Properties, text: &str) {
         events::of_route(&self.status.name, level, properties, text);
     }
+}
+
+/// Returns the status of an answer if the settings of its target ask for a pause.
+fn pausing_status(to: &Address, answer: &Message) -> Option<u16> {
+    let Address::Http(request) = to else { return None };
+    let status = answer.headers.get(STATUS)?.as_i64()?;
+    request.pause_on.iter().copied().find(|pausing| i64::from(*pausing) == status)
 }
 
 fn transient(stage: Stage, kind: Kind, reason: impl Into<String>) -> Failure {

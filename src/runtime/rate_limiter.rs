@@ -6,10 +6,43 @@ use std::time::{Duration, Instant};
 
 use tokio::sync;
 
-/// The time of the next message for each rate-limited step.
+/// The largest number of places. Above it, those at which no message waits are forgotten early.
+const MOST_PLACES: usize = 100_000;
+
+/// The time of the next message for each rate-limited step, and for each key of a step with keys.
 #[derive(Default)]
 pub(super) struct RateLimiter {
-    places: Mutex<BTreeMap<String, Place>>,
+    places: Mutex<Places>,
+}
+
+#[derive(Default)]
+struct Places {
+    by_name: BTreeMap<String, Place>,
+    /// The number of places after the last cleanup.
+    kept: usize,
+}
+
+impl Places {
+    fn get(&mut self, name: &str) -> Place {
+        if let Some(place) = self.by_name.get(name) {
+            return Arc::clone(place);
+        }
+        if self.by_name.len() > (2 * self.kept).min(MOST_PLACES) {
+            self.clean(Instant::now());
+        }
+        Arc::clone(self.by_name.entry(name.to_owned()).or_default())
+    }
+
+    /// Removes the places that would let the next message pass at once.
+    fn clean(&mut self, now: Instant) {
+        let is_in_use = |place: &Place| Arc::strong_count(place) > 1;
+        let is_closed = |place: &Place| place.try_lock().is_ok_and(|due| due.is_some_and(|due| due > now));
+        self.by_name.retain(|_, place| is_in_use(place) || is_closed(place));
+        if self.by_name.len() >= MOST_PLACES {
+            self.by_name.retain(|_, place| is_in_use(place));
+        }
+        self.kept = self.by_name.len();
+    }
 }
 
 /// The delay of a timer that does not slow down the rate.
@@ -21,13 +54,7 @@ type Place = Arc<sync::Mutex<Option<Instant>>>;
 impl RateLimiter {
     /// Waits until the next message may pass.
     pub(super) async fn pass(&self, step: &str, every: Duration) {
-        let place = {
-            let mut places = self.places.lock().unwrap_or_else(PoisonError::into_inner);
-            match places.get(step) {
-                Some(place) => Arc::clone(place),
-                None => Arc::clone(places.entry(step.to_owned()).or_default()),
-            }
-        };
+        let place = self.places.lock().unwrap_or_else(PoisonError::into_inner).get(step);
         let mut due = place.lock().await;
         if let Some(at) = *due {
             tokio::time::sleep_until(at.into()).await;
@@ -55,6 +82,17 @@ mod tests {
         assert_eq!(after(Some(now)), second);
         assert_eq!(after(Some(now - Duration::from_millis(1))), Duration::from_millis(999));
         assert_eq!(after(Some(now - Duration::from_secs(30))), second - SLACK);
+    }
+
+    #[tokio::test]
+    async fn places_of_past_keys_are_removed() {
+        let rate_limiter = RateLimiter::default();
+        rate_limiter.pass("closed", Duration::from_secs(3600)).await;
+        for key in 0..1000 {
+            rate_limiter.pass(&key.to_string(), Duration::ZERO).await;
+        }
+        let places = &rate_limiter.places.lock().expect("is whole").by_name;
+        assert!(places.len() < 10 && places.contains_key("closed"), "{}", places.len());
     }
 
     #[tokio::test]

@@ -111,6 +111,7 @@ pub struct RouteMetrics {
     expired: Counter,
     gathered: Counter,
     buffered: Counter,
+    rejected: Counter,
     postponed: Counter,
     dead_lettered: Counter,
 }
@@ -147,6 +148,7 @@ impl RouteMetrics {
             expired: completed(Outcome::Expired),
             gathered: completed(Outcome::Gathered),
             buffered: completed(Outcome::Buffered),
+            rejected: completed(Outcome::Rejected),
             postponed: completed(Outcome::Postponed),
             dead_lettered: completed(Outcome::DeadLettered),
             route: name(),
@@ -162,6 +164,7 @@ impl RouteMetrics {
             Outcome::Expired => self.expired.increment(1),
             Outcome::Gathered => self.gathered.increment(1),
             Outcome::Buffered => self.buffered.increment(1),
+            Outcome::Rejected => self.rejected.increment(1),
             Outcome::Postponed => self.postponed.increment(1),
             Outcome::DeadLettered => self.dead_lettered.increment(1),
             // The broker redelivers the message, which then completes.

@@ -64,7 +64,7 @@ pub const OUTCOME: &str = "outcome";
 pub const TYPE: &str = "type";
 /// The old name of [`TYPE`], with the same value.
 pub const KIND: &str = "kind";
-/// The part of a route that has handled a failure: `try`, `scatter_gather`, `cache`, `idempotent`.
+/// The part of a route that has handled a failure: `try`, `scatter_gather`, `cache`, `idempotent`, `finally`.
 pub const HANDLER: &str = "handler";
 /// The stage of a failure: `receive`, `process`, `send`.
 pub const STAGE: &str = "stage";
@@ -108,7 +108,7 @@ metrics_table! {
     ROUTE_COMPLETED = "trunkline_route_completed_total", Counter, Count, [ROUTE, OUTCOME], "Messages settled, by outcome.";
     ROUTE_RETRIES = "trunkline_route_retries_total", Counter, Count, [ROUTE], "Immediate retries. Delayed retries are counted as received messages.";
     ROUTE_FAILURES = "trunkline_route_failures_total", Counter, Count, [ROUTE, TYPE, KIND, STAGE], "Failed attempts, by type and stage. In all metrics, `kind` is the old name of the label `type`.";
-    ROUTE_HANDLED = "trunkline_route_handled_failures_total", Counter, Count, [ROUTE, TYPE, KIND, HANDLER], "Failures after which the message continued, by handler: `try` (caught), `scatter_gather` (enough others replied), `cache` (a reply was not renewed or kept) or `idempotent` (a reply was not kept).";
+    ROUTE_HANDLED = "trunkline_route_handled_failures_total", Counter, Count, [ROUTE, TYPE, KIND, HANDLER], "Failures after which the message continued, by handler: `try` (caught), `scatter_gather` (enough others replied), `cache` (a reply was not renewed or kept), `idempotent` (a reply was not kept) or `finally` (its steps failed).";
     ROUTE_VIOLATIONS = "trunkline_route_contract_violations_total", Counter, Count, [ROUTE, CONTRACT], "Violations of contracts, up to ten for each document.";
     ROUTE_DEAD_LETTERS = "trunkline_route_dead_letters_total", Counter, Count, [ROUTE, TYPE, KIND], "Messages moved to the dead-letter queue, by the type of failure.";
     ROUTE_IN_FLIGHT = "trunkline_route_in_flight_messages", Gauge, Count, [ROUTE], "Messages received and not yet settled.";

@@ -19,6 +19,7 @@ use crate::route::engine::inbound::{Opened, open};
 use crate::route::engine::reply::send;
 use crate::route::ports::Ports;
 use crate::route::ports::fake::{Fake, World};
+use crate::route::recovery::dead_letter::note_finally;
 use crate::route::recovery::progress::Progress;
 use crate::route::recovery::retry::{RetryState, delayed};
 use crate::route::recovery::retry_decision::{RetryDecision, decide};
@@ -209,7 +210,12 @@ pub(super) fn journey(plan: &Plan, delivery: &Delivery, fake: &Fake, recorder: &
                 progress = Progress::resume(tried.answers.clone());
             }
             RetryDecision::Dead => {
-                let letter = dead_letter(&now.message, &failure, &tried.past, &origin, fake.frame_max());
+                let mut letter = dead_letter(&now.message, &failure, &tried.past, &origin, fake.frame_max());
+                let finished = poll(plan.finish(&now, &failure, &progress, fake, Some(recorder)));
+                if let Err(own) = finished.flatten() {
+                    recorder.failed(&own);
+                    note_finally(&mut letter, &own);
+                }
                 if plan.reply().is_some() {
                     let reply = plan.error_reply(&failure, &now, progress.id_of(&now.message), fake);
                     // A lost reply changes nothing.
@@ -257,10 +263,13 @@ fn process(plan: &Plan, delivery: &Delivery, progress: &Progress, fake: &Fake, r
     if let Err(failure) = plan.key(delivery, fake) {
         return Processed { result: Err(failure), attempts: 1 };
     }
-    let mut run = pin!(plan.process_observed(delivery, progress, fake, Some(recorder)));
+    let processed = poll(plan.process_observed(delivery, progress, fake, Some(recorder)));
+    processed.unwrap_or_else(|failure| Processed { result: Err(failure), attempts: 1 })
+}
+
+/// Completes a run on fakes, which never wait.
+fn poll<T>(run: impl Future<Output = T>) -> Result<T, Failure> {
+    let mut run = pin!(run);
     let done = (0..POLLS).find_map(|_| run.as_mut().now_or_never());
-    done.unwrap_or_else(|| {
-        let reason = "the route waits for something that never occurs in a test";
-        Processed { result: Err(Failure::permanent(Kind::Internal, reason)), attempts: 1 }
-    })
+    done.ok_or_else(|| Failure::permanent(Kind::Internal, "the route waits for something that never occurs in a test"))
 }

@@ -250,6 +250,7 @@ impl Teller<'_> {
             | Outcome::Expired
             | Outcome::Gathered
             | Outcome::Buffered
+            | Outcome::Rejected
             | Outcome::Postponed => AnsiColor::Yellow,
             Outcome::DeadLettered | Outcome::Kept => AnsiColor::Red,
         };

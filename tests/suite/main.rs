@@ -38,6 +38,7 @@ mod http_tools;
 mod idempotent;
 mod init;
 mod install;
+mod language;
 mod log_reader;
 mod mapped_routes;
 mod mapped_values;

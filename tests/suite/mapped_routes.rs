@@ -24,6 +24,7 @@ fn sources(routes: &[(&str, &str)]) -> Sources {
     };
     let schema = |(path, text): &(&str, &str)| ((*path).into(), SourceFile::new(format!("schemas/{path}"), *text));
     Sources {
+        functions: Default::default(),
         routes: named("routes", routes),
         transforms: named("transforms", TRANSFORMS),
         schemas: SCHEMAS.iter().map(schema).collect(),

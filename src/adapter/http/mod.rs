@@ -5,15 +5,18 @@ mod request;
 mod secrets;
 mod soap;
 mod target;
+mod vault;
 
 use std::collections::BTreeMap;
 use std::future::ready;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
+use http::{HeaderMap, StatusCode};
 use tokio::runtime::Handle;
 use tokio_util::task::AbortOnDropHandle;
-use trunkline_http::client::{self, Outcome};
+use trunkline_http::client::oauth::Vault;
+use trunkline_http::client::{self, Answer, Outcome};
 
 use crate::endpoint::store::Store;
 use crate::endpoint::{BoxFuture, Connector, EndpointError, HttpRequest, Refusal};
@@ -23,6 +26,7 @@ use super::shared_rate::SharedRates;
 
 pub(crate) use soap::{SoapHeaders, UsernameToken};
 pub use target::Target;
+use vault::StoreVault;
 
 /// The time for a look at a target.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -34,18 +38,25 @@ pub struct Targets {
     by_name: RwLock<Arc<BTreeMap<String, Arc<Target>>>>,
     /// The runtime with the sockets. Routes send requests from others.
     sockets: Handle,
-    rates: Arc<OnceLock<SharedRates>>,
+    shared: Arc<OnceLock<Shared>>,
+}
+
+/// The data of the targets that is in the store.
+struct Shared {
+    rates: SharedRates,
+    vault: Arc<dyn Vault>,
 }
 
 impl Targets {
     /// Creates an empty list. The current tokio runtime gets the sockets.
     pub fn here() -> Self {
-        Self { by_name: RwLock::default(), sockets: Handle::current(), rates: Arc::default() }
+        Self { by_name: RwLock::default(), sockets: Handle::current(), shared: Arc::default() }
     }
 
-    /// Shares the rates of the targets with all instances that use this store.
-    pub(crate) fn share_rates(&self, store: Arc<dyn Store>) {
-        self.rates.get_or_init(|| SharedRates::new(store, COUNT_TIMEOUT));
+    /// Shares the rates and the refresh tokens of the targets with all instances that use this store.
+    pub(crate) fn share(&self, store: Arc<dyn Store>) {
+        let vault = Arc::new(StoreVault(Arc::clone(&store)));
+        self.shared.get_or_init(|| Shared { rates: SharedRates::new(store, COUNT_TIMEOUT), vault });
     }
 
     /// Uses these targets from now on.
@@ -69,7 +80,9 @@ impl Connector for Targets {
         let missing = || refused(format!("the settings have no HTTP target `{}`", to.target));
         let found = self.find(&to.target).ok_or_else(missing);
         let prepared = found.and_then(|target| {
-            let request = target.request(to, message).map_err(|reason| refused(target.secrets.redact_text(&reason)))?;
+            let refused = |reason: String| refused(target.secrets.redact_text(&reason));
+            let path = target.below(to).map_err(|reason| Refusal { kind: Kind::Permission, ..refused(reason) })?;
+            let request = target.request(to, path, message).map_err(refused)?;
             Ok((request, target))
         });
         let ((request, digest), target) = match prepared {
@@ -78,16 +91,23 @@ impl Connector for Targets {
         };
         // Without its future, the request ends.
         let sent = self.sockets.spawn({
-            let (target, to, rates) = (Arc::clone(&target), Arc::clone(to), Arc::clone(&self.rates));
-            async move { target.send(&to, request, timeout, rates.get()).await }
+            let (target, to, shared) = (Arc::clone(&target), Arc::clone(to), Arc::clone(&self.shared));
+            async move { target.send(&to, request, timeout, shared.get()).await }
         });
         let (to, sent) = (Arc::clone(to), AbortOnDropHandle::new(sent));
         Box::pin(async move {
-            let Outcome { answer, tokens, .. } =
+            let Outcome { answer, tokens, is_login_missing, .. } =
                 sent.await.unwrap_or_else(|stopped| client::Error::Unknown(stopped.to_string()).into());
-            answer
-                .map(|answer| target.reply(answer, tokens, digest))
-                .map_err(|error| refusal(&to, redacted(error, &target)))
+            match answer.map_err(|error| redacted(error, &target)) {
+                Ok(answer) => Ok(target.reply(answer, tokens, digest)),
+                Err(client::Error::NotSent(reason))
+                    if is_login_missing && to.pause_on.contains(&StatusCode::UNAUTHORIZED.as_u16()) =>
+                {
+                    let body = format!("the login has failed: {reason}").into();
+                    Ok(answer::message(Answer { status: StatusCode::UNAUTHORIZED, headers: HeaderMap::new(), body }))
+                }
+                Err(error) => Err(refusal(&to, error)),
+            }
         })
     }
 

@@ -15,11 +15,11 @@ use super::Target;
 
 impl Target {
     /// Returns the path below the URL of the target. A link must not lead to another system.
-    fn below(&self, to: &HttpRequest) -> Result<String, String> {
+    pub(super) fn below(&self, to: &HttpRequest) -> Result<String, String> {
         if !to.is_link {
             return Ok(to.path.to_string());
         }
-        let outside = || format!("the next page `{}` is not below {}", to.path, self.url);
+        let outside = || format!("the URL `{}` is not below {}", to.path, self.url);
         let folder = Url::parse(&format!("{}/", self.url));
         let mut link = folder.and_then(|folder| folder.join(&to.path)).map_err(|_| outside())?;
         link.set_fragment(None);
@@ -29,8 +29,12 @@ impl Target {
     }
 
     /// Returns the signed request for a message, and the digest of its password if it has one.
-    pub(super) fn request(&self, to: &HttpRequest, mut message: Message) -> Result<(Request, Option<String>), String> {
-        let path = self.below(to)?;
+    pub(super) fn request(
+        &self,
+        to: &HttpRequest,
+        path: String,
+        mut message: Message,
+    ) -> Result<(Request, Option<String>), String> {
         let (elements, digest) = if to.is_soap { self.soap.write() } else { Default::default() };
         if !elements.is_empty() {
             message.body = soap::add_headers(&message.body, &elements).into();

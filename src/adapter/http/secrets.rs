@@ -1,6 +1,7 @@
 //! Finds the secrets in the settings of a target.
 
 use percent_encoding::percent_decode_str;
+use trunkline_http::client::oauth::Grant;
 use trunkline_http::client::{Authentication, Settings};
 use url::Url;
 
@@ -58,7 +59,12 @@ fn of(settings: &Settings, hidden: &[String]) -> Secrets {
             secrets.extend((password.len() <= 1).then(|| user.clone()));
         }
         Some(Authentication::Bearer(token)) => secrets.push(token.clone()),
-        Some(Authentication::OAuth(login)) => secrets.extend(login.client_secret.clone()),
+        Some(Authentication::OAuth(login)) => {
+            secrets.extend(login.client_secret.clone());
+            if let Grant::RefreshToken(token) = &login.grant {
+                secrets.push(token.clone());
+            }
+        }
         None => {}
     }
     if let Some(proxy) = &settings.proxy

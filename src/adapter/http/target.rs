@@ -8,13 +8,12 @@ use trunkline_http::client::{self, Answer, Client, Outcome, Request};
 use trunkline_http::rate::Rate;
 use trunkline_http::signature::{Key, Scheme};
 
-use crate::adapter::shared_rate::SharedRates;
 use crate::endpoint::HttpRequest;
 use crate::endpoint::store::Name;
 use crate::message::{Message, Text};
 use crate::redaction::Secrets;
 
-use super::{SoapHeaders, answer};
+use super::{Shared, SoapHeaders, answer};
 
 /// The space of the targets' rates in the store. The rates of callers have the name of a route there.
 const RATES: &str = "(targets)";
@@ -31,7 +30,7 @@ pub struct Target {
     pub(super) secrets: Secrets,
     /// The part of them that is also removed from an error that the route accepts.
     certain: Secrets,
-    /// The OAuth tokens of the latest request, and both sets with these tokens.
+    /// The tokens of the latest request, and both sets with these tokens.
     with_tokens: Mutex<(Vec<String>, [Secrets; 2])>,
     rate: Option<Rate>,
     answer_bytes: usize,
@@ -75,10 +74,13 @@ impl Target {
         to: &HttpRequest,
         request: Request,
         timeout: Duration,
-        rates: Option<&SharedRates>,
+        shared: Option<&Shared>,
     ) -> Outcome {
         let started = Instant::now();
-        if let Some((rates, rate)) = rates.zip(self.rate) {
+        if let Some(Shared { vault, .. }) = shared {
+            self.client.use_vault(vault);
+        }
+        if let Some((Shared { rates, .. }, rate)) = shared.zip(self.rate) {
             // The other half remains for the answer. A request that is sent at the last moment has an unknown outcome.
             let longest_wait = timeout / 2;
             let name = Name { space: Text::borrowed(RATES), key: to.target.clone() };
@@ -94,7 +96,7 @@ impl Target {
         self.client.call(request, to.is_repeatable, timeout.saturating_sub(started.elapsed())).await
     }
 
-    /// Converts the answer to a request that carried these OAuth tokens, and this digest of a password.
+    /// Converts the answer to a request that carried these tokens of logins, and this digest of a password.
     pub(super) fn reply(&self, answer: Answer, tokens: Vec<String>, digest: Option<String>) -> Message {
         let [secrets, certain] = self.secrets_with(tokens);
         let (secrets, is_success) = (secrets.with(digest), answer.status.is_success());

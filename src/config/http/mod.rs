@@ -15,6 +15,7 @@ mod caller;
 mod claim_path;
 mod egress;
 mod listener;
+mod login;
 mod push;
 mod review;
 mod soap;
@@ -33,6 +34,7 @@ use super::units::{Duration, Size};
 
 pub use caller::Caller;
 pub use listener::{Listener, ListenerLimits};
+pub(super) use login::Grant;
 pub(crate) use review::review;
 pub use soap::{TargetSoap, UsernameToken};
 pub use stream::{Stream, Visitor};

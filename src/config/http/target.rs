@@ -1,17 +1,20 @@
 //! Targets: the systems that routes call or send to.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::Path;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use trunkline_http::client::{self, Authentication, oauth};
+use trunkline_http::client::{self, Authentication};
 
 use crate::adapter::http;
 use crate::config::units::Size;
+use crate::diagnostic::SourceFile;
 
 use super::Rate;
 use super::caller::Signature;
+use super::login::{OAuth, Session};
 use super::soap::TargetSoap;
 
 /// A system that routes call or send to.
@@ -26,6 +29,14 @@ pub struct Target {
     pub bearer: Option<String>,
     /// An OAuth 2.0 login. The bus renews the token before it expires, and once more after status 401.
     pub oauth: Option<OAuth>,
+    /// A session with cookies or a CSRF token. It can be combined with the other logins.
+    pub session: Option<Session>,
+    /// A jq expression that decides whether an answer is a success, like `success` of a step. If it returns `null`, the
+    /// status decides.
+    pub success: Option<String>,
+    /// The statuses after which messages wait for the target and use up no retries, such as `[401]`. A failed login
+    /// counts as 401.
+    pub pause_on: Vec<u16>,
     /// Headers for each request, such as an API key. They replace headers of a route with the same name.
     pub headers: BTreeMap<String, String>,
     /// The header elements for each SOAP request, such as a login.
@@ -49,6 +60,9 @@ pub struct Target {
     /// The texts in these settings that come from `${…}` or from the environment. They are removed from error texts.
     #[serde(skip)]
     pub hidden: Vec<String>,
+    /// The file and the bytes of `success`.
+    #[serde(skip)]
+    pub success_place: Option<(SourceFile, Range<usize>)>,
 }
 
 /// User and password.
@@ -59,39 +73,6 @@ pub struct Basic {
     pub user: String,
     /// The password.
     pub password: String,
-}
-
-/// An OAuth 2.0 login.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct OAuth {
-    /// The URL of the token endpoint.
-    pub token_url: String,
-    /// The grant.
-    pub grant: Grant,
-    /// The id of the bus.
-    pub client_id: String,
-    /// The secret of the bus.
-    pub client_secret: Option<String>,
-    /// The scope, if the provider needs it.
-    pub scope: Option<String>,
-    /// The audience, if the provider needs it.
-    pub audience: Option<String>,
-    /// The private key in PEM form, for `jwt_bearer`.
-    pub key: Option<String>,
-    /// The subject, for `jwt_bearer`.
-    pub subject: Option<String>,
-}
-
-/// The grant of an OAuth 2.0 login.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Grant {
-    /// The bus shows its id and secret.
-    #[default]
-    ClientCredentials,
-    /// The bus signs a token with its private key (RFC 7523).
-    JwtBearer,
 }
 
 /// Certificates for a target: paths of PEM files, relative to the project's folder.
@@ -113,6 +94,9 @@ impl Default for Target {
             basic: None,
             bearer: None,
             oauth: None,
+            session: None,
+            success: None,
+            pause_on: Vec::new(),
             headers: BTreeMap::new(),
             soap: TargetSoap::default(),
             tls: TargetTls::default(),
@@ -123,6 +107,7 @@ impl Default for Target {
             answer: Size(16 << 20),
             sign: None,
             hidden: Vec::new(),
+            success_place: None,
         }
     }
 }
@@ -130,6 +115,9 @@ impl Default for Target {
 impl Target {
     /// Creates the connection. It connects with the first request.
     pub fn connect(&self, folder: &Path) -> Result<http::Target, String> {
+        if let Some(status) = self.pause_on.iter().find(|status| !(300..600).contains(*status)) {
+            return Err(format!("`pause_on` has {status}, which is not a status from 300 to 599"));
+        }
         let url = |text: &String| text.parse::<url::Url>().map_err(|error| format!("`{text}` is not a URL: {error}"));
         let read = |path: &Option<String>| {
             let read = |path: &String| {
@@ -140,6 +128,7 @@ impl Target {
         let settings = client::Settings {
             headers: self.headers.iter().map(|(name, value)| (name.clone(), value.clone())).collect(),
             authentication: self.authentication()?,
+            session: self.session.as_ref().map(Session::settings).transpose()?,
             ca: read(&self.tls.ca)?,
             identity: read(&self.tls.certificate)?.zip(read(&self.tls.key)?),
             proxy: self.proxy.as_ref().map(url).transpose()?,
@@ -180,27 +169,4 @@ impl Target {
     }
 }
 
-impl OAuth {
-    fn settings(&self) -> Result<oauth::Settings, String> {
-        let grant = match self.grant {
-            Grant::ClientCredentials => oauth::Grant::ClientCredentials,
-            Grant::JwtBearer => oauth::Grant::JwtBearer {
-                key_pem: self.key.clone().ok_or("`jwt_bearer` needs a `key`")?.into_bytes(),
-                subject: self.subject.clone().ok_or("`jwt_bearer` needs a `subject`")?,
-                issuer: self.client_id.clone(),
-            },
-        };
-        let token_url =
-            self.token_url.parse().map_err(|error| format!("`{}` is not a URL: {error}", self.token_url))?;
-        Ok(oauth::Settings {
-            token_url,
-            grant,
-            client_id: self.client_id.clone(),
-            client_secret: self.client_secret.clone(),
-            scope: self.scope.clone(),
-            audience: self.audience.clone(),
-        })
-    }
-}
-
-hides_secrets!(Target, Basic, OAuth);
+hides_secrets!(Target, Basic);

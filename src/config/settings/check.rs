@@ -4,6 +4,7 @@ use std::path::Path;
 
 use crate::adapter::amqp::{Amqp, AmqpSettings};
 use crate::adapter::management::Management;
+use crate::config::http::Grant;
 use crate::config::layers::Layers;
 use crate::diagnostic::Diagnostic;
 use crate::route::engine::reply_address::{PATTERN_HINT, is_pattern};
@@ -53,6 +54,12 @@ impl Settings {
                     let message = format!("the file cannot be read: {error}");
                     add(&["broker", "tls", name], message, "name a PEM file, relative to the project's folder");
                 }
+            }
+        }
+        for (name, target) in self.http.targets.iter().filter(|_| self.store.is_none()) {
+            if target.oauth.as_ref().is_some_and(|oauth| oauth.grant == Grant::RefreshToken) {
+                let message = "a refresh token needs a store, because the provider can replace it".to_owned();
+                add(&["http", "targets", name, "oauth", "grant"], message, "add `store: { path: state/keys.redb }`");
             }
         }
         if !self.ops.listen.ip().is_loopback() && !self.ops.allow_remote {

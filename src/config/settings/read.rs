@@ -31,10 +31,13 @@ impl Settings {
         let mut settings: Self = absent.decode(&mut layers).map_err(|found| vec![found])?;
         for (name, target) in &mut settings.http.targets {
             target.hidden = hidden.of_target(name);
+            let place = layers.place_of(&["http", "targets", name, "success"]);
+            target.success_place = Some((place.file.clone(), place.span.clone()));
         }
         absent.substitute(&mut layers);
         let with_stand_ins: Self = absent.decode(&mut layers).map_err(|found| vec![found])?;
-        let wrong = with_stand_ins.check(&layers, folder);
+        let mut wrong = with_stand_ins.check(&layers, folder);
+        settings.values.restore(&layers, &mut wrong);
         if wrong.is_empty() { Ok(settings) } else { Err(wrong) }
     }
 

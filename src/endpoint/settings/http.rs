@@ -7,6 +7,8 @@ use serde::Deserialize;
 
 use crate::diagnostic::yaml::Spanned;
 
+use super::omitted;
+
 /// An HTTP path on which callers reach the route. The bus puts each accepted request into the queue of the route.
 ///
 /// A route with `reply` answers with the reply. Any other route answers as soon as the broker has confirmed the message.
@@ -143,7 +145,13 @@ pub struct HttpTarget {
     #[serde(default)]
     pub method: Option<Spanned<Method>>,
     /// The path below the URL of the target, such as `/orders/{id}`. `values` has an expression for each name in braces.
+    /// Required without `url_from`.
+    #[serde(default = "omitted")]
     pub path: Spanned<String>,
+    /// A jq expression that returns the whole URL, such as `.response_url`. The URL must be below that of the target.
+    /// Excludes `path`.
+    #[serde(default)]
+    pub url_from: Option<Spanned<String>>,
     /// The values of the path: jq expressions, such as `{ id: .order.id }`. Each value is encoded as one segment.
     #[serde(default)]
     pub values: BTreeMap<String, Spanned<String>>,

@@ -6,6 +6,8 @@ mod kinds;
 
 use std::time::Duration;
 
+use crate::diagnostic::yaml::Spanned;
+
 pub use amqp::{AmqpBinding, AmqpSource, AmqpTarget, ExchangeKind, HeaderValue, Matching};
 pub use http::{
     AcceptedCallers, BodyForm, FixedResponse, GraphQl, HttpSource, HttpTarget, Method, ParameterStyle, Soap,
@@ -24,9 +26,15 @@ pub fn parse_duration(text: &str) -> Option<Duration> {
         "s" => 1_000,
         "m" => 60_000,
         "h" => 3_600_000,
+        "d" => 86_400_000,
         _ => return None,
     };
     count.checked_mul(millis).map(Duration::from_millis)
+}
+
+/// Returns a text that has no place in the file. It stands for an omitted key.
+pub(crate) fn omitted() -> Spanned<String> {
+    Spanned { value: String::new(), span: 0..0 }
 }
 
 /// The units of a size, the largest first.

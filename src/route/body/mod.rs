@@ -17,6 +17,7 @@ use bytes::Bytes;
 use crate::contract::{Contract, Format};
 use crate::format::{Charset, InflateError, inflate, json};
 use crate::message::{Failure, Kind, Limits, Message, Stage, Value, Violation, Violations};
+use crate::redaction::plain_body;
 
 use labels::{Encoding, check_format, is_compressed};
 
@@ -38,6 +39,13 @@ pub(crate) fn check_size(body: &Bytes, limits: &Limits, stage: Stage) -> Result<
     }
     let reason = format!("the body has {} bytes; at most {} are allowed", body.len(), limits.body_bytes);
     Err(Failure { stage, ..Failure::permanent(Kind::Limit, reason) })
+}
+
+/// Reads the body of an answer that can be an error page.
+pub(crate) fn document_or_text(answer: &Message, limits: &Limits) -> Value {
+    let as_text =
+        |_| Value::from(&*String::from_utf8_lossy(&plain_body(answer, limits.body_bytes).unwrap_or_default()));
+    read(answer, None, limits, Stage::Process).unwrap_or_else(as_text)
 }
 
 /// Reads the body of a message by a contract. Without one it must be JSON, because XML needs a contract.

@@ -1,10 +1,13 @@
 //! The possible documents at each step of a route, as far as the compiler knows them.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::contract::Contract;
+use crate::message::Text;
 use crate::route::engine::expression::Expression;
-use crate::transform::Documents;
+use crate::route::state::conversation::STATE;
+use crate::transform::{Documents, StepVariables};
 
 /// The possible documents at one place of a route.
 #[derive(Clone, Debug)]
@@ -13,20 +16,22 @@ pub struct DocumentFlow {
     possible: Vec<Option<Arc<Contract>>>,
     /// The possible documents, even without a named contract.
     documents: Arc<Documents>,
+    /// The variables that steps have set.
+    variables: StepVariables,
     /// The reason why no message reaches this place, if there is one.
     ended: Option<&'static str>,
 }
 
 impl Default for DocumentFlow {
     fn default() -> Self {
-        Self { possible: Vec::new(), documents: Documents::anything(), ended: None }
+        Self { possible: Vec::new(), documents: Documents::anything(), variables: StepVariables::new(), ended: None }
     }
 }
 
 impl DocumentFlow {
     /// Returns the flow for a document of this contract, or for a body that no step has read.
     pub fn of(contract: Option<Arc<Contract>>) -> Self {
-        Self { documents: Documents::of(contract.as_ref()), possible: vec![contract], ended: None }
+        Self { documents: Documents::of(contract.as_ref()), possible: vec![contract], ..Self::default() }
     }
 
     /// Returns the contracts that the document can have.
@@ -37,6 +42,27 @@ impl DocumentFlow {
     /// Returns the possible documents, for the analysis of expressions.
     pub fn documents(&self) -> &Arc<Documents> {
         &self.documents
+    }
+
+    /// Returns the variables with their possible values.
+    pub(crate) fn variables(&self) -> &StepVariables {
+        &self.variables
+    }
+
+    /// Returns the variables for changes.
+    pub(crate) fn variables_mut(&mut self) -> &mut StepVariables {
+        &mut self.variables
+    }
+
+    /// Sets the possible values of a variable.
+    pub(crate) fn set_variable(&mut self, name: Text, documents: Arc<Documents>) {
+        self.variables.insert(name, documents);
+    }
+
+    /// Allows any value in all variables, because repeated steps can change them. The step `state` is never repeated.
+    pub(crate) fn blur_variables(&mut self) {
+        let changeable = self.variables.iter_mut().filter(|(name, _)| *name != STATE);
+        changeable.for_each(|(_, documents)| *documents = Documents::anything());
     }
 
     /// Sets the contract of the document.
@@ -63,6 +89,7 @@ impl DocumentFlow {
 
     /// Marks the start of repeated steps, which can change the document for the next round.
     pub fn begins_round(&mut self) -> Arc<Documents> {
+        self.blur_variables();
         self.documents = Documents::round(&self.documents);
         Arc::clone(&self.documents)
     }
@@ -90,6 +117,7 @@ impl DocumentFlow {
         self.ended = ended;
         self.possible.clear();
         self.documents = Documents::one_of(open.iter().map(|branch| Arc::clone(&branch.documents)).collect());
+        self.join_variables(&open);
         if unknown {
             return;
         }
@@ -99,5 +127,18 @@ impl DocumentFlow {
                 self.possible.push(contract);
             }
         }
+    }
+
+    /// Merges the variables of several branches. A variable is `null` after a branch that has not set it.
+    fn join_variables(&mut self, branches: &[Self]) {
+        let names: BTreeSet<&Text> = branches.iter().flat_map(|branch| branch.variables.keys()).collect();
+        let joined = names.into_iter().map(|name| {
+            let each =
+                branches.iter().map(|branch| branch.variables.get(name).map_or_else(Documents::null, Arc::clone));
+            let mut each: Vec<_> = each.collect();
+            each.dedup_by(|one, other| Arc::ptr_eq(one, other));
+            (name.clone(), Documents::one_of(each))
+        });
+        self.variables = joined.collect();
     }
 }

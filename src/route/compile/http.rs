@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{codes, did_you_mean};
-use crate::endpoint::settings::{BodyForm, HttpTarget};
+use crate::endpoint::settings::{BodyForm, HttpTarget, omitted};
 use crate::message::Text;
 use crate::route::engine::expression::Expression;
 use crate::route::engine::http::graphql_query::is_query;
-use crate::route::engine::http::{Body, Operation, Segment, Styles};
+use crate::route::engine::http::{Body, Operation, Segment, Styles, TargetRules};
 use crate::route::engine::target::Target;
 use crate::transform::Wanted;
 
@@ -22,7 +22,8 @@ impl Compiler<'_> {
     pub(super) fn http_target(&mut self, http: &HttpTarget, span: &Range<usize>) -> Option<Target> {
         self.http_name(&http.target);
         let method = http.method.as_ref().map(|method| method.value).unwrap_or_default();
-        let path = self.http_path(http);
+        let path = self.http_location(http, span);
+        let rules = self.target_rules(&http.target);
         let query = self.named_expressions(&http.query);
         let headers = self.named_expressions(&http.headers);
         let body = self.http_body(http, span);
@@ -36,10 +37,15 @@ impl Compiler<'_> {
         }
         let by_nature = http.graphql.as_ref().map_or(method.is_idempotent(), |graphql| is_query(&graphql.query.value));
         let is_repeatable = http.repeatable.unwrap_or(by_nature) || http.idempotency_header.is_some();
-        self.repeats(is_repeatable, &http.path.span);
+        let written = http.url_from.as_ref().unwrap_or(&http.path);
+        self.repeats(is_repeatable, &written.span);
         Some(Target::Http(Arc::new(Operation {
             target: Text::from(http.target.value.as_str()),
-            name: Text::from(format!("{} {}", method.name(), http.path.value)),
+            name: Text::from(format!(
+                "{} {}",
+                method.name(),
+                if http.url_from.is_some() { "{url}" } else { &http.path }
+            )),
             method,
             path: path?,
             query: query?,
@@ -47,6 +53,8 @@ impl Compiler<'_> {
             body: body?,
             styles: Styles(http.styles.iter().map(|(name, style)| (name.clone(), style.value)).collect()),
             success: success?.map(Arc::new),
+            rules,
+            assignments: self.assignments.clone(),
             next_page: next_page?,
             id_header: http.idempotency_header.as_ref().map(|name| Text::from(name.value.as_str())),
             is_repeatable,
@@ -56,7 +64,7 @@ impl Compiler<'_> {
     /// Compiles an optional expression over an answer. Returns `None` if it is wrong.
     fn answer_expression(&mut self, key: &str, written: Option<&Spanned<String>>) -> Option<Option<Expression>> {
         let Some(written) = written else { return Some(None) };
-        let expression = self.expression(written)?;
+        let expression = self.expression_without_variables(written)?;
         self.missing_variables(key, &expression, &written.span);
         Some(Some(expression))
     }
@@ -71,6 +79,33 @@ impl Compiler<'_> {
             None => format!("add `http: {{ targets: {{ {}: {{ url: … }} }} }}` to `trunkline.yaml`", name.value),
         };
         self.error(codes::HTTP_UNKNOWN, &name.span, format!("no HTTP target `{}`", name.value), hint);
+    }
+
+    /// Returns the rules of a target, and adds them to the version of the route.
+    fn target_rules(&mut self, name: &str) -> Arc<TargetRules> {
+        let rules = self.commons.targets.get(name).cloned().unwrap_or_default();
+        if let Some(success) = &rules.success {
+            self.depends_on(success.program());
+        }
+        self.pauses |= !rules.pause_on.is_empty();
+        let success = rules.success.as_ref().map(|success| success.program().source());
+        self.settings.push(format!("{name} {success:?} {:?}", rules.pause_on));
+        rules
+    }
+
+    /// Compiles `path` or `url_from`.
+    fn http_location(&mut self, http: &HttpTarget, span: &Range<usize>) -> Option<Vec<Segment>> {
+        match (&http.url_from, http.path != omitted()) {
+            (None, true) => return self.http_path(http),
+            (Some(url), false) if http.values.is_empty() => {
+                return Some(vec![Segment::Url(self.expression_of_document(url, Wanted::Text("url_from"))?)]);
+            }
+            (Some(url), _) => {
+                self.error(codes::STEP_SHAPE, &url.span, "`url_from` excludes `path` and `values`", "keep one of them");
+            }
+            (None, false) => self.error(codes::YAML_MISSING_KEY, span, "the operation has no `path`", "add `path: /…`"),
+        }
+        None
     }
 
     /// Splits a path at the names in braces, and compiles their values.

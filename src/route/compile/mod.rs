@@ -1,9 +1,11 @@
 //! Compiles the file of a route to its plan. Resolves all names, and reports all mistakes together.
 
 mod circuit;
+mod commons;
 mod door;
 pub mod document_flow;
 mod endpoint;
+mod expression;
 mod http;
 mod order;
 mod plan;
@@ -15,6 +17,7 @@ mod source;
 mod stateful;
 mod sub_route;
 pub mod timeout;
+mod variables;
 pub mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,14 +31,13 @@ use crate::diagnostic::{Diagnostic, SourceFile, codes, did_you_mean};
 use crate::endpoint::topology::{QueueSizes, Topology};
 use crate::message::{Limits, Text};
 use crate::route::plan::durability::Durability;
-use crate::transform::lang::Tables;
-use crate::transform::{Documents, Embedded, Entrance, Transform, Transforms, Use, Wanted};
+use crate::transform::{Embedded, Entrance, Transform, Transforms, Use};
 
+pub(crate) use commons::Commons;
 pub use set::check_set;
 use stateful::Stateful;
 pub use sub_route::SubRoutes;
 
-use super::engine::expression::Expression;
 use super::engine::sequence::{Placed, Sequence};
 use super::model::{Route, Step, Steps};
 use super::pattern::NAMES;
@@ -83,6 +85,16 @@ pub struct HttpNames<'a> {
 
 /// Compiles one route. Returns its plan and the warnings, or no plan if there are errors.
 pub fn compile(name: &str, file: &SourceFile, library: &Library<'_>) -> (Option<Plan>, Vec<Diagnostic>) {
+    compile_with(name, file, library, &Commons::default())
+}
+
+/// Does the same in a project with values, functions and rules of targets.
+pub(crate) fn compile_with(
+    name: &str,
+    file: &SourceFile,
+    library: &Library<'_>,
+    commons: &Commons,
+) -> (Option<Plan>, Vec<Diagnostic>) {
     let route: Route = match yaml::parse(file) {
         Ok(route) => route,
         Err(diagnostics) => return (None, diagnostics),
@@ -90,6 +102,11 @@ pub fn compile(name: &str, file: &SourceFile, library: &Library<'_>) -> (Option<
     let mut compiler = Compiler {
         file,
         library,
+        commons,
+        settings: Vec::new(),
+        assignments: Vec::new(),
+        no_reply: route.reply.is_none().then_some("the route has no `reply`"),
+        pauses: false,
         diagnostics: Vec::new(),
         topology: Topology::default(),
         durability: Vec::new(),
@@ -142,6 +159,15 @@ pub struct Compiler<'a> {
     pub stops: Vec<DocumentFlow>,
     /// The waits of the route.
     pub waits: Waits,
+    commons: &'a Commons,
+    /// The parts of the settings that the route depends on.
+    settings: Vec<String>,
+    /// The expressions whose values have become variables.
+    assignments: Vec<Arc<Embedded>>,
+    /// The reason why a step at this place cannot reply to the sender, if there is one.
+    no_reply: Option<&'static str>,
+    /// Whether a target can ask the route to pause.
+    pauses: bool,
     /// The place of the compiler in files of shared steps.
     within: Within,
     /// The position of the step `idempotent`.
@@ -220,6 +246,8 @@ impl Compiler<'_> {
             self.uses.push(transform.reached_by(self.flow.documents()));
             self.files.insert(transform.file().path.clone(), transform.file().clone());
             transform.contracts().for_each(|contract| self.made_of(contract.reference()));
+            self.depends_on(transform.program());
+            self.provides_variables(transform, name);
         }
         found
     }
@@ -238,61 +266,6 @@ impl Compiler<'_> {
             let message = format!("this {role} needs the contract `{wanted}`, but gets a document of `{found}`");
             let hint = format!("put a transform from `{found}` to `{wanted}` before it");
             self.error(codes::CONTRACT_MISMATCH, &at.span, message, hint);
-        }
-    }
-
-    /// Compiles a jq expression.
-    pub fn expression(&mut self, written: &Spanned<String>) -> Option<Expression> {
-        match Embedded::compile_with(self.file, written, &Tables::new(), Some(self.library.contracts)) {
-            Ok(program) => {
-                program.contracts().iter().for_each(|contract| self.made_of(contract.reference()));
-                let expression = Expression::of(program, &self.library.limits);
-                self.caller_members(&expression, written);
-                Some(expression)
-            }
-            Err(diagnostics) => {
-                self.diagnostics.extend(diagnostics);
-                None
-            }
-        }
-    }
-
-    /// Compiles a jq expression whose input is the document at this place.
-    pub fn expression_of_document(&mut self, written: &Spanned<String>, wanted: Wanted) -> Option<Expression> {
-        let mut expression = self.expression(written)?;
-        expression.is_key = matches!(wanted, Wanted::Key(_));
-        let documents = Arc::clone(self.flow.documents());
-        self.follow(&expression, documents, wanted);
-        Some(expression)
-    }
-
-    /// Compiles a condition over the document at this place.
-    pub fn condition(&mut self, written: &Spanned<String>) -> Option<Expression> {
-        let documents = Arc::clone(self.flow.documents());
-        self.expression_of_document(written, Wanted::Holds(documents))
-    }
-
-    /// Registers an expression for the analysis, with its input and the expected result.
-    pub fn follow(&mut self, expression: &Expression, input: Arc<Documents>, wanted: Wanted) {
-        self.uses.push(Use { expression: Arc::clone(expression.program()), input, wanted });
-    }
-
-    /// Sets the document to the result of an expression. The input of the expression has the current document in
-    /// `.message`, and the replies in the field `name`.
-    pub fn becomes_merged(
-        &mut self,
-        expression: &Expression,
-        name: &'static str,
-        answered: Arc<Documents>,
-        contract: Option<&Arc<Contract>>,
-    ) {
-        let message = Arc::clone(self.flow.documents());
-        let input = Documents::object([("message", message, true), (name, answered, true)]);
-        let made = Documents::made(expression.program(), &input);
-        self.follow(expression, input, contract.cloned().map_or(Wanted::Anything, Wanted::Document));
-        match contract {
-            Some(contract) => self.flow.becomes(Some(contract.clone())),
-            None => self.flow.becomes_made(made),
         }
     }
 
@@ -324,8 +297,9 @@ impl Compiler<'_> {
     pub fn fork(&mut self, pattern: &'static str, steps: &Steps, prefix: &str) -> Sequence {
         let (flow, part) = (self.flow.clone(), self.part.replace(pattern));
         let stops = std::mem::take(&mut self.stops);
+        let no_reply = self.no_reply.replace("a part of a message has no sender");
         let sequence = self.sequence(steps, prefix);
-        (self.flow, self.part, self.stops) = (flow, part, stops);
+        (self.flow, self.part, self.stops, self.no_reply) = (flow, part, stops, no_reply);
         sequence
     }
 

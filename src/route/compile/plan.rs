@@ -3,6 +3,7 @@
 use crate::diagnostic::{Diagnostic, codes};
 use crate::message::Text;
 use crate::route::engine::profile::Profile;
+use crate::route::engine::sequence::Placed;
 use crate::route::model::Route;
 use crate::route::plan::{Plan, Version, breaker};
 
@@ -18,11 +19,14 @@ impl Compiler<'_> {
             None => Some(None),
         };
         self.flow = accepts.clone().map_or_else(DocumentFlow::default, DocumentFlow::of);
+        let original = self.flow.clone();
         let order = self.order(route);
         let steps = self.sequence(&route.steps, "");
         let ends = self.stops.drain(..).chain([self.flow.clone()]).collect();
         self.flow.join(ends);
         let reply = self.reply(route);
+        let finally = self.finally(route, original);
+        let all: Vec<&Placed> = [steps.all(), finally.all()].concat();
         let reads = route.accepts.is_some() || matches!(reply, Some(Some(_)));
         if route.steps.is_empty() && route.reply.is_none() {
             let message = "the route does nothing with its messages";
@@ -32,7 +36,7 @@ impl Compiler<'_> {
             let diagnostic = Diagnostic::warning(codes::ROUTE_EMPTY, self.file, route.from.span.clone(), message);
             self.report(diagnostic.hint("add a `to`, a `call` or a `reply`"));
         }
-        let endpoints = breaker::endpoints(&steps);
+        let endpoints = breaker::endpoints(&all);
         let breaker = self.breaker(route);
         let retries = self.retries(route, breaker.as_ref().filter(|_| !endpoints.is_empty()));
         let Sources { queue: source, mut door, external } = sources?;
@@ -80,13 +84,14 @@ impl Compiler<'_> {
             has_cursor: self.stateful.has_cursor,
             own_retries: std::mem::take(&mut self.own_retries),
             reads_body: reads || steps.all().iter().any(|placed| placed.step.reads_body()),
-            reads_envelope: steps.all().iter().flat_map(|placed| placed.step.targets()).any(|to| to.reads_envelope()),
+            reads_envelope: all.iter().flat_map(|placed| placed.step.targets()).any(|to| to.reads_envelope()),
             uses: std::mem::take(&mut self.uses),
             entrances: std::mem::take(&mut self.entrances),
             // Timers and groups of a step skip the steps before it.
             needed: if has_timers || route.reply.is_some() { Vec::new() } else { breaker::needed(&steps) },
             endpoints,
             steps,
+            finally,
             reply,
             error_form: error_form?,
             error_type,
@@ -98,6 +103,7 @@ impl Compiler<'_> {
                 files: std::mem::take(&mut self.files).into_values().collect(),
                 limits,
                 reply_addresses,
+                settings: std::mem::take(&mut self.settings),
             },
         })
     }

@@ -1,5 +1,6 @@
 //! The reply of a route: its contract, the form of its error replies, and the addresses that it may reply to.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use crate::contract::Contract;
@@ -31,6 +32,15 @@ impl Compiler<'_> {
         Some(Some(contract))
     }
 
+    /// Registers a step that can end a request with an error reply.
+    pub(crate) fn rejects(&mut self, span: &Range<usize>) {
+        self.sends = true;
+        if let Some(reason) = self.no_reply {
+            let hint = "use `fail` for a dead letter, or `stop` to end without one";
+            self.error(codes::REPLY_MISPLACED, span, format!("`reject` cannot reply here: {reason}"), hint);
+        }
+    }
+
     /// Returns the form of the error replies, or `None` if it has a mistake.
     pub(super) fn error_form(&mut self, route: &Route) -> Option<Option<ErrorForm>> {
         let Some(error) = error_body(route) else { return Some(None) };
@@ -41,7 +51,7 @@ impl Compiler<'_> {
             }
             return Some(None);
         };
-        let map = self.expression(written);
+        let map = self.expression_without_variables(written);
         let contract = match &error.contract {
             Some(reference) => self.contract(reference).map(Some),
             None => Some(None),

@@ -1,6 +1,7 @@
 //! The retries of a route, and the queues in which its messages wait.
 
 use std::collections::BTreeMap;
+use std::mem::{replace, take};
 use std::time::Duration;
 
 use crate::diagnostic::codes;
@@ -8,12 +9,14 @@ use crate::diagnostic::yaml::Spanned;
 use crate::endpoint::settings::parse_duration;
 use crate::endpoint::topology::{Owner, Queue};
 use crate::message::{Field, Text};
+use crate::route::engine::sequence::Sequence;
 use crate::route::model::{Route, StepRetry};
 use crate::route::plan::breaker::Breaker;
 use crate::route::recovery::retry::{RetrySchedule, wait_queue};
 
 use super::Compiler;
 use super::circuit::PAUSE;
+use super::document_flow::DocumentFlow;
 use super::endpoint::{REPEATED_DELIVERY_LIMIT, quorum};
 
 const IMMEDIATE: u32 = 2;
@@ -32,9 +35,18 @@ impl Compiler<'_> {
             None => DELAYED.into(),
         };
         // A sender that waits for a reply gets an error immediately.
-        let may_wait = route.reply.is_none() && (breaker.is_some() || self.stateful.stores);
+        let may_wait = route.reply.is_none() && (breaker.is_some() || self.stateful.stores || self.pauses);
         let pause = may_wait.then(|| breaker.map_or(PAUSE, |breaker| breaker.pause));
         RetrySchedule { immediate, delayed, pause }
+    }
+
+    /// Compiles the steps before a dead letter. They start with the `original` flow, and change nothing about the others.
+    pub(super) fn finally(&mut self, route: &Route, original: DocumentFlow) -> Sequence {
+        let (flow, waits) = (replace(&mut self.flow, original), take(&mut self.waits));
+        let (sends, no_reply) = (self.sends, self.no_reply.replace("the message has already failed"));
+        let steps = self.after_failure(|compiler| compiler.guarded("finally", &route.on_error.finally, "finally"));
+        (self.flow, self.waits, self.sends, self.no_reply) = (flow, waits, sends, no_reply);
+        steps
     }
 
     /// Returns the number of immediate retries of a step.

@@ -66,7 +66,9 @@ impl Compiler<'_> {
         let program = expression.program();
         let is_header_only = VARIABLES.iter().zip(program.uses()).all(|(name, is_used)| !is_used || *name == "headers");
         let headers: Option<Vec<_>> = program.members("headers").map(|name| name.map(str::to_owned)).collect();
-        if let Some(headers) = headers.filter(|_| is_header_only && !expression.reads_document()) {
+        if let Some(headers) = headers
+            .filter(|_| is_header_only && !expression.reads_document() && program.step_variables().next().is_none())
+        {
             self.stateful.identifiers.push((span.clone(), headers));
         }
     }

@@ -1,14 +1,19 @@
 //! The requirements of steps that use the store.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 use std::time::Duration;
 
+use crate::contract::Contract;
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{Diagnostic, codes};
 use crate::endpoint::settings::{AmqpSource, parse_duration};
 use crate::endpoint::topology::{Owner, Queue};
 use crate::message::Text;
 use crate::route::engine::entry::INTERNAL;
+use crate::route::state::conversation::STATE;
+use crate::transform::Documents;
 
 use super::Compiler;
 
@@ -30,7 +35,8 @@ pub(super) struct Stateful {
     pub(super) has_cursor: bool,
     /// The places of the keys and names that depend only on some headers, with these headers.
     pub(super) identifiers: Vec<(Range<usize>, Vec<String>)>,
-    loads: bool,
+    /// The variables of the loaded states, with their contracts.
+    loaded: BTreeMap<String, Option<Arc<Contract>>>,
     gathers: bool,
 }
 
@@ -66,8 +72,8 @@ impl Compiler<'_> {
             let message = format!("`{}` is not a valid time to keep data", written.value);
             self.report(
                 Diagnostic::error(codes::VALUE_INVALID, self.file, written.span.clone(), message)
-                    .label("expected a duration from 1s to 8760h")
-                    .hint("write digits and a unit, such as `30m`, `24h` or `168h`"),
+                    .label("expected a duration from 1s to 365d")
+                    .hint("write digits and a unit, such as `30m`, `24h` or `90d`"),
             );
         }
         keep
@@ -89,19 +95,40 @@ impl Compiler<'_> {
     /// Registers a step that loads a state.
     pub fn loads_state(&mut self, span: &Range<usize>) {
         self.whole_message(span, "state");
-        if std::mem::replace(&mut self.stateful.loads, true) {
-            let hint = "load one state with all data that the route needs";
-            self.error(codes::STEP_SHAPE, span, "a route can load only one state", hint);
-        }
     }
 
-    /// Registers a step that saves the loaded state.
+    /// Registers the variable of a loaded state. Returns its name if it is valid.
+    pub(crate) fn state_variable(&mut self, name: &Spanned<String>, contract: Option<Arc<Contract>>) -> Option<Text> {
+        let documents = Documents::one_of(vec![Documents::null(), Documents::of(contract.as_ref())]);
+        if self.stateful.loaded.insert(name.value.clone(), contract).is_some() {
+            let message = format!("an earlier step loads a state into `${}`", name.value);
+            self.error(codes::STEP_SHAPE, &name.span, message, "name another variable, such as `into: customer`");
+        }
+        if name.value != STATE {
+            return self.sets_variable(name, documents);
+        }
+        self.flow.set_variable(Text::borrowed(STATE), documents);
+        Some(Text::borrowed(STATE))
+    }
+
+    /// Registers a step that saves a loaded state.
     pub fn saves_state(&mut self, span: &Range<usize>) {
         self.whole_message(span, "state");
-        if !self.stateful.loads {
+        if self.stateful.loaded.is_empty() {
             let hint = "put `state: { load: chat, key: .session }` before it";
             self.error(codes::STEP_SHAPE, span, "there is no loaded state to save", hint);
         }
+    }
+
+    /// Returns the contract of the state in a variable, if it has one.
+    pub(crate) fn loaded_state(&mut self, name: &Spanned<String>) -> Option<Arc<Contract>> {
+        let loaded = self.stateful.loaded.get(&name.value).cloned();
+        if let (None, Some(other)) = (&loaded, self.stateful.loaded.keys().next()) {
+            let (message, hint) =
+                (format!("no state is loaded into `${}`", name.value), format!("write `into: {other}`"));
+            self.error(codes::STEP_SHAPE, &name.span, message, hint);
+        }
+        loaded.flatten()
     }
 
     /// Registers the time at which a step saves the state. Warns if a poll could lose items.
@@ -118,7 +145,7 @@ impl Compiler<'_> {
     pub fn gathers(&mut self, span: &Range<usize>) {
         self.stateful.gathers = true;
         // The route continues with a new message, which has not loaded a state yet.
-        self.stateful.loads = false;
+        self.stateful.loaded.clear();
         if self.stateful.nested {
             let message = "`aggregate` is inside another step, where its groups cannot continue";
             self.error(codes::STEP_SHAPE, span, message, "put it after the other step, or into a separate route");

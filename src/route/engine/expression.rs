@@ -20,7 +20,7 @@ pub struct Expression {
     uses: Uses,
     pub(crate) caller: caller::Access,
     constant: Option<Value>,
-    /// Whether the value is the key of stored data.
+    /// Whether the value is the key of stored data, or can become one.
     pub(crate) is_key: bool,
 }
 
@@ -37,7 +37,8 @@ impl Expression {
     pub(crate) fn of(program: Embedded, limits: &Limits) -> Self {
         let program = Arc::new(program);
         let uses = program.uses();
-        let constant = if program.reads_input() || uses.contains(&true) {
+        let reads_more = program.step_variables().next().is_some() || !program.values().is_empty();
+        let constant = if program.reads_input() || uses.contains(&true) || reads_more {
             None
         } else {
             let outputs = program.run(&Value::Null, &Variables::default(), limits).unwrap_or_default();
@@ -117,7 +118,8 @@ impl Expression {
         Ok(value)
     }
 
-    fn evaluate(&self, run: &mut Run<'_>) -> Result<Value, Failure> {
+    /// Returns the value of the expression for a message, without a report to the observer.
+    pub(crate) fn evaluate(&self, run: &mut Run<'_>) -> Result<Value, Failure> {
         if let Some(value) = &self.constant {
             return Ok(value.clone());
         }
@@ -127,7 +129,7 @@ impl Expression {
 
     fn compute(&self, run: &mut Run<'_>, input: &Value) -> Result<Value, Failure> {
         let variables = run.variables_of(&self.program, self.uses, &self.caller)?;
-        let outputs = self.program.run(input, &variables, run.limits())?;
+        let outputs = self.program.run(input, &run.bind(&self.program, &variables), run.limits())?;
         <[Value; 1]>::try_from(outputs).map(|[value]| value).map_err(|outputs| {
             self.program.failure(&format!("the expression must produce one value, but produced {}", outputs.len()))
         })

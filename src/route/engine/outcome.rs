@@ -30,6 +30,8 @@ pub enum Outcome {
     DeadLettered,
     /// The connection was lost in each attempt, and the broker keeps the message.
     Kept,
+    /// The sender got an error reply, and there is no dead letter.
+    Rejected,
 }
 
 impl Outcome {
@@ -45,6 +47,7 @@ impl Outcome {
             Self::Postponed => "postponed",
             Self::DeadLettered => "dead_lettered",
             Self::Kept => "kept",
+            Self::Rejected => "rejected",
         }
     }
 }

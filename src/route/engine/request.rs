@@ -94,7 +94,7 @@ impl Request {
             let mut answer = self.call(&self.to, message, ports).await?;
             // Only the connector of HTTP targets may mark secrets.
             answer.headers = redaction::unmarked(answer.headers);
-            return error_of(&answer).map_or(Ok(answer), |failure| Err(failure.into()));
+            return error_of(&answer, limits).map_or(Ok(answer), |failure| Err(failure.into()));
         };
         let Some(next_page) = &operation.next_page else { return self.page(operation, first, ports, limits).await };
         let list = Box::pin(self.list(operation, next_page, first, ports, limits));
@@ -132,6 +132,7 @@ impl Request {
         }
         operation.judge(answer.clone(), limits).map_err(|failure| {
             let effect = match (failure.class, status(&answer)) {
+                _ if failure.unavailable => Effect::None,
                 (Class::Transient, _) if !to.is_repeatable => Effect::None,
                 (Class::Transient, 400..500 | 503) | (_, 401 | 403) => Effect::None,
                 (_, 400..500) => Effect::Rejected,

@@ -3,14 +3,17 @@
 mod copied_header;
 mod cursor;
 mod document;
+pub(crate) mod failure;
 pub mod parts;
 mod place;
 mod refused;
 mod reply;
 mod requests;
 mod sending;
+mod states;
 mod variables;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
@@ -22,7 +25,7 @@ use crate::route::ports::Ports;
 use crate::route::recovery::completed_waits;
 use crate::route::recovery::progress::Progress;
 use crate::route::recovery::remaining_parts::RemainingParts;
-use crate::route::state::conversation::Conversation;
+use crate::route::state::conversation::States;
 use crate::route::state::idempotency::ClaimedKey;
 use crate::transform::VARIABLES;
 
@@ -64,7 +67,13 @@ pub struct Run<'a> {
     whole: Option<Box<Message>>,
     /// The delays that the message has waited for.
     waited: Vec<Text>,
-    conversation: Option<Box<Conversation>>,
+    /// The variables that steps have set.
+    step_variables: BTreeMap<Text, Value>,
+    states: Option<Box<States>>,
+    /// The digest of the loaded states other than `$state`.
+    further_states: Option<Text>,
+    /// The reason why the route refuses the request.
+    rejection: Option<Box<Failure>>,
     /// The digest of the replies so far, if the state is saved after the sends.
     fetched: Option<Text>,
     /// Requests to send after the message has been sent.
@@ -123,7 +132,10 @@ impl<'a> Run<'a> {
             parts,
             whole: None,
             waited,
-            conversation: None,
+            step_variables: BTreeMap::new(),
+            states: None,
+            further_states: None,
+            rejection: None,
             fetched: None,
             later: Vec::new(),
             written: None,
@@ -177,11 +189,6 @@ impl<'a> Run<'a> {
     /// Returns the queue to which the route publishes its own messages.
     pub fn own_queue(&self) -> &'a Text {
         self.profile.internal.as_ref().unwrap_or(&self.profile.queue)
-    }
-
-    /// Takes the loaded state, which may have to be saved.
-    pub(crate) fn take_conversation(&mut self) -> Option<Box<Conversation>> {
-        self.conversation.take()
     }
 
     /// Schedules a request for the time after the message has been sent.
@@ -256,6 +263,7 @@ impl<'a> Run<'a> {
     /// and while hundreds of messages wait for their confirms, freed memory is still in the cache.
     fn take_sends(&mut self) -> (Vec<Sending>, Vec<Refused>) {
         (self.document, self.whole, self.variables) = (None, None, Default::default());
+        self.step_variables.clear();
         let refused = refusals(&mut self.sends, self.ports);
         (std::mem::take(&mut self.sends), refused)
     }

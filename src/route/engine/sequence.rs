@@ -50,9 +50,9 @@ impl Placed {
     /// Returns the endpoints that the step uses, in the order of its targets.
     pub fn talks(&self) -> impl Iterator<Item = Talk<'_>> {
         let answers = self.step.answers().iter().chain(std::iter::repeat(&None));
-        self.step.targets().iter().zip(answers).map(|(target, answer)| Talk {
+        self.step.targets().iter().zip(answers).enumerate().map(|(position, (target, answer))| Talk {
             to: Destination::of(target),
-            sent: self.step.sends().map_or_else(|| self.takes.iter().collect(), |contract| vec![contract]),
+            sent: self.step.mapped(position).map_or_else(|| self.takes.iter().collect(), Vec::from_iter),
             answer: self.step.calls().then_some(answer.as_ref()),
         })
     }

@@ -48,6 +48,11 @@ pub trait Step: fmt::Debug + Send + Sync {
         None
     }
 
+    /// Returns `Some` if a target gets another document than the incoming one, with its contract if it has one.
+    fn mapped(&self, _target: usize) -> Option<Option<&Arc<Contract>>> {
+        self.sends().map(Some)
+    }
+
     /// Returns for each target the contract of the reply, if one is named.
     fn answers(&self) -> &[Option<Arc<Contract>>] {
         &[]
@@ -68,9 +73,14 @@ pub trait Step: fmt::Debug + Send + Sync {
         &[]
     }
 
+    /// Whether the step can end a request with an error reply.
+    fn rejects(&self) -> bool {
+        false
+    }
+
     /// Whether the step can end a message, besides failures.
     fn may_end(&self) -> bool {
-        !self.exits().is_empty()
+        !self.exits().is_empty() || self.rejects()
     }
 
     /// Returns the endpoints that every message needs in this step.

@@ -83,18 +83,21 @@ impl Target {
         Ok(Request { to, message, timeout, asker, operation, once, effects, known: None })
     }
 
-    /// Sends the message after the last step. `before` are the targets that the step lists before this one.
-    pub(crate) fn send(&self, run: &mut Run<'_>, before: &[Self]) -> Result<(), Failure> {
-        match self.address(run)? {
-            Address::Broker(address) => run.send(address),
-            to => {
+    /// Sends the message after the last step, or a `mapped` one in its place. `before` are the targets that the step lists
+    /// before this one.
+    pub(crate) fn send(&self, run: &mut Run<'_>, mapped: Option<Message>, before: &[Self]) -> Result<(), Failure> {
+        match (self.address(run)?, mapped) {
+            (Address::Broker(address), None) => run.send(address),
+            (Address::Broker(address), Some(message)) => run.send_message(address, message),
+            (to, mapped) => {
                 // One step can list the same operation several times, with different values.
                 let name = self.to_string();
                 let id = match before.iter().filter(|other| other.to_string() == name).count() {
                     0 => run.request_id(&name),
                     earlier => run.request_id(&format!("{name}\n{earlier}")),
                 };
-                let mut request = self.request_to(to, run, run.message().clone(), &id, SEND_TIMEOUT)?;
+                let message = mapped.unwrap_or_else(|| run.message().clone());
+                let mut request = self.request_to(to, run, message, &id, SEND_TIMEOUT)?;
                 if let Some(once) = &mut request.once {
                     // The answer only counts as a confirm.
                     once.is_confidential = false;

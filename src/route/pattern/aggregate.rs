@@ -129,6 +129,7 @@ impl Pattern for Aggregate {
         let (count, timeout) = (self.count(compiler), self.timeout(compiler));
         let keep = self.keep.as_ref().map_or(Some(KEEP), |keep| compiler.keep(Some(keep)));
         compiler.flow.becomes_made(group);
+        compiler.flow.variables_mut().clear();
         compiler.starts_timers(timeout?);
         let when = when.map_or(Some(None), |when| when.map(Some))?;
         let part = part.map_or(Some(None), |part| part.map(Some))?;

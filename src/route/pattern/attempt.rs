@@ -8,6 +8,7 @@ use crate::diagnostic::{Diagnostic, codes, did_you_mean};
 use crate::endpoint::BoxFuture;
 use crate::message::{Failure, Field, Kind, Text, header_names};
 use crate::route::compile::{Compiler, Place};
+use crate::route::engine::expression::Expression;
 use crate::route::engine::run::Run;
 use crate::route::engine::sequence::Sequence;
 use crate::route::engine::step::{Description, Flow, Step};
@@ -25,8 +26,9 @@ use super::split::has_no_steps;
 /// If a step fails, the messages of `steps` are not sent. Finished calls are not undone. To compensate for them, make
 /// another `call` in the `catch`, and end it with `fail` if the message must fail.
 ///
-/// In a `catch`, the headers `trunkline-failure-class`, `trunkline-failure-type`, `trunkline-failure-step` and
-/// `trunkline-failure-reason` describe the failure. A SOAP fault adds `trunkline-failure-code` and
+/// In a `catch`, `$failure` has `type`, `class`, `step` and `reason`. If a participant has answered, it has its `status` and
+/// `body`, and for a SOAP fault its `code` and `detail`. The headers `trunkline-failure-class`, `trunkline-failure-type`,
+/// `trunkline-failure-step` and `trunkline-failure-reason` describe the failure, too. A SOAP fault adds `trunkline-failure-code` and
 /// `trunkline-failure-detail`. The messages that the `catch` sends have these headers, too.
 ///
 /// A `catch` cannot handle a lost connection. It also cannot handle a message that the broker refuses, because the
@@ -48,6 +50,9 @@ pub struct Catch {
     /// The types of failures that the handler matches, such as `[timeout, participant]`; all types if omitted.
     #[serde(default)]
     pub on: Option<Vec<Spanned<String>>>,
+    /// A further condition, a jq expression such as `$failure.status == 409`.
+    #[serde(default)]
+    pub when: Option<Spanned<String>>,
     /// The steps that run after the failure.
     pub steps: Steps,
 }
@@ -55,7 +60,44 @@ pub struct Catch {
 #[derive(Debug)]
 struct Compiled {
     steps: Sequence,
-    catches: Vec<(Option<Vec<Kind>>, Sequence)>,
+    catches: Vec<Handling>,
+}
+
+/// A compiled `catch`.
+#[derive(Debug)]
+struct Handling {
+    kinds: Option<Vec<Kind>>,
+    when: Option<Expression>,
+    steps: Sequence,
+}
+
+impl Handling {
+    fn matches(&self, failure: &Failure, run: &Run<'_>) -> Result<bool, Failure> {
+        if failure.kind == Kind::Connection || self.kinds.as_ref().is_some_and(|kinds| !kinds.contains(&failure.kind)) {
+            return Ok(false);
+        }
+        let Some(when) = &self.when else { return Ok(true) };
+        let mut fork = run.fork();
+        fork.set_failure(failure);
+        when.holds(&mut fork)
+    }
+
+    async fn handle(&self, failure: &Failure, run: &mut Run<'_>) -> Result<Flow, Failure> {
+        run.ports().handled(Handler::Try, Some(&run.original().properties), failure);
+        // The `catch` can undo the effects of earlier calls, so a later attempt must not reuse their replies.
+        run.progress().begin_anew();
+        let before = set_headers(run, describing(failure));
+        let flow = run.after_failure(failure, &self.steps).await?;
+        set_headers(run, before);
+        Ok(flow)
+    }
+
+    fn name(&self) -> String {
+        let kinds =
+            self.kinds.as_ref().map(|kinds| kinds.iter().map(|kind| kind.name()).collect::<Vec<_>>().join(", "));
+        let when = self.when.as_ref().map(|when| format!(" when {}", when.source()));
+        format!("catch {}{}", kinds.as_deref().unwrap_or("any failure"), when.unwrap_or_default())
+    }
 }
 
 impl Pattern for Try {
@@ -76,9 +118,12 @@ impl Pattern for Try {
         for (position, catch) in (1..).zip(&self.catch) {
             let kinds = catch.on.as_ref().map(|names| names.iter().filter_map(|name| kind(compiler, name)).collect());
             compiler.flow = before.clone();
-            let steps = compiler.guarded("try", &catch.steps, &format!("{}.catch.{position}", place.id));
+            let (when, steps) = compiler.after_failure(|compiler| {
+                let when = catch.when.as_ref().and_then(|when| compiler.condition(when));
+                (when, compiler.guarded("try", &catch.steps, &format!("{}.catch.{position}", place.id)))
+            });
             ends.push(compiler.flow.clone());
-            catches.push((kinds, steps));
+            catches.push(Handling { kinds, when, steps });
         }
         compiler.flow.join(ends);
         Some(Box::new(Compiled { steps, catches }))
@@ -118,16 +163,12 @@ impl Compiled {
             Err(failure) => failure,
         };
         drop(fork);
-        let fits = |kinds: &Option<Vec<Kind>>| kinds.as_ref().is_none_or(|kinds| kinds.contains(&failure.kind));
-        let caught = self.catches.iter().find(|(kinds, _)| failure.kind != Kind::Connection && fits(kinds));
-        let Some((_, steps)) = caught else { return Err(failure) };
-        run.ports().handled(Handler::Try, Some(&run.original().properties), &failure);
-        // The `catch` can undo the effects of earlier calls, so a later attempt must not reuse their replies.
-        run.progress().begin_anew();
-        let before = set_headers(run, describing(&failure));
-        let flow = steps.run(run).await?;
-        set_headers(run, before);
-        Ok(flow)
+        for catch in &self.catches {
+            if catch.matches(&failure, run)? {
+                return catch.handle(&failure, run).await;
+            }
+        }
+        Err(failure)
     }
 }
 
@@ -163,13 +204,7 @@ impl Step for Compiled {
 
     fn describe(&self) -> Description<'_> {
         let mut branches = vec![("try".to_owned(), &self.steps)];
-        branches.extend(self.catches.iter().map(|(kinds, steps)| match kinds {
-            Some(kinds) => {
-                let kinds: Vec<_> = kinds.iter().map(|kind| kind.name()).collect();
-                (format!("catch {}", kinds.join(", ")), steps)
-            }
-            None => ("catch any failure".to_owned(), steps),
-        }));
+        branches.extend(self.catches.iter().map(|catch| (catch.name(), &catch.steps)));
         Description { text: "run these steps and handle their failures".to_owned(), branches }
     }
 }

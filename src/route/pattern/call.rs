@@ -1,5 +1,7 @@
 //! Request-Reply as a Content Enricher: the reply replaces the document, or is merged into it.
 
+mod errors;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,6 +20,7 @@ use crate::redaction;
 use crate::route::compile::timeout::timeout;
 use crate::route::compile::{Compiler, Place};
 use crate::route::engine::expression::Expression;
+use crate::route::engine::http::Body;
 use crate::route::engine::refresh::Refresh;
 use crate::route::engine::request::Request;
 use crate::route::engine::run::Run;
@@ -30,10 +33,12 @@ use crate::transform::Documents;
 
 use super::Pattern;
 use super::cache::{Answers, Cache, Found};
-use super::transform::Mapping;
+use super::transform::{Mapping, WrittenMapping};
+
+use errors::{Errors, WrittenErrors};
 
 /// Sends the message as a request, waits for the reply, and continues with the document of the reply. With `merge`, the
-/// route continues with a document made from both. The message keeps its headers and properties.
+/// route continues with a document made from both. With `into`, the reply becomes a variable. The message keeps its headers and properties.
 ///
 /// If no reply arrives in time, or if the reply has the header `trunkline-error`, the message has a transient failure.
 /// For an HTTP request that is not repeatable, a timeout is a permanent failure of the type `unknown`.
@@ -51,9 +56,12 @@ pub struct Call {
     accepts: Option<Spanned<String>>,
     /// The cache for replies. If omitted, each message sends a request.
     cache: Option<Cache>,
-    /// The transform that converts the document to the request, such as `erp/price-request`. The original document
-    /// stays available to `merge`, which is required.
-    request: Option<Spanned<String>>,
+    /// The mapping from the document to the request: a transform such as `erp/price-request`, or `{ map: …, to: … }`. If
+    /// omitted, the request is the message.
+    request: Option<WrittenMapping>,
+    /// The variable that gets the document of the reply, such as `order` for `$order`. The document of the message stays
+    /// the same. Excludes `merge`.
+    into: Option<Spanned<String>>,
     /// A jq expression that returns the new document, such as `.message + { stock: .reply.left }`. `.message` is the
     /// current document, and `.reply` is the document of the reply. If omitted, the reply replaces the document.
     /// Without `accepts`, `.reply` is `null` for an HTTP answer without a body.
@@ -61,10 +69,15 @@ pub struct Call {
     merge: Option<Spanned<String>>,
     /// The contract of the result of `merge`. If omitted, the result is written as JSON without validation.
     contract: Option<Spanned<String>>,
+    /// The errors that are no failures, such as `{ 404: [steps], 4xx: reject }`. A key is a status, `4xx`, or the name of a
+    /// SOAP fault. The first key that matches counts. Its steps run in the place of the reply, and can read `$failure`.
+    /// `reject` passes the error to the sender, as the step `reject` does. `4xx` excludes 401, 403, 407 and the statuses
+    /// that are retried.
+    errors: Option<WrittenErrors>,
 }
 
 /// The keys of [`Call`] that do not name an endpoint.
-const OPTIONS: [&str; 6] = ["timeout", "accepts", "cache", "request", "merge", "contract"];
+const OPTIONS: [&str; 8] = ["timeout", "accepts", "cache", "request", "into", "merge", "contract", "errors"];
 
 impl WithEndpoint for Call {
     const EXPECTED: &'static str = "a call, such as `amqp: { … }` with a `timeout`";
@@ -79,6 +92,8 @@ impl WithEndpoint for Call {
             "accepts" => self.accepts = map.next_value()?,
             "cache" => self.cache = map.next_value()?,
             "request" => self.request = map.next_value()?,
+            "into" => self.into = map.next_value()?,
+            "errors" => self.errors = map.next_value()?,
             "merge" => self.merge = map.next_value()?,
             "contract" => self.contract = map.next_value()?,
             _ => return Ok(false),
@@ -100,7 +115,19 @@ struct Compiled {
     request: Option<Mapping>,
     accepts: Option<Arc<Contract>>,
     cache: Option<Answers>,
-    merge: Option<Merge>,
+    result: Use,
+    errors: Errors,
+}
+
+/// The use of the reply.
+#[derive(Debug)]
+enum Use {
+    /// It replaces the document.
+    Document,
+    /// It becomes a variable.
+    Variable(Text),
+    /// It is merged into the document.
+    Merged(Merge),
 }
 
 /// The expression that merges the reply into the document, and the contract of the result.
@@ -119,18 +146,31 @@ pub(super) fn named(reference: Option<&Spanned<String>>, compiler: &mut Compiler
 }
 
 impl Call {
-    fn request(&self, compiler: &mut Compiler<'_>) -> Option<Option<Mapping>> {
-        let Some(name) = &self.request else { return Some(None) };
-        if self.merge.is_none() {
-            let message = "`request` needs a `merge`";
-            compiler.report(
-                Diagnostic::error(codes::STEP_SHAPE, compiler.file, name.span.clone(), message)
-                    .hint(format!("put the step `- transform: {}` before the call, or add `merge`", name.value)),
-            );
+    /// Compiles the use of the reply, and sets the flow after it.
+    fn result(&self, accepts: Option<Option<&Arc<Contract>>>, compiler: &mut Compiler<'_>) -> Option<Use> {
+        let answer = Documents::of(accepts.flatten());
+        let merge = self.merge(Arc::clone(&answer), compiler);
+        match (merge, &self.into) {
+            (Some(None), Some(name)) => compiler.sets_variable(name, answer).map(Use::Variable),
+            (Some(Some(_)), Some(name)) => {
+                compiler.error(
+                    codes::STEP_SHAPE,
+                    &name.span,
+                    "`into` and `merge` exclude each other",
+                    "keep one of them",
+                );
+                None
+            }
+            (Some(Some(merge)), None) => Some(Use::Merged(merge)),
+            (Some(None), None) if accepts.is_some() => {
+                compiler.flow.becomes(accepts.flatten().cloned());
+                Some(Use::Document)
+            }
+            _ => {
+                compiler.flow.becomes_anything();
+                None
+            }
         }
-        let transform = compiler.transform(name)?;
-        compiler.expect(transform.from(), name, "input");
-        Some(Some(Mapping::of(transform)))
     }
 
     fn merge(&self, answer: Arc<Documents>, compiler: &mut Compiler<'_>) -> Option<Option<Merge>> {
@@ -155,40 +195,38 @@ impl Pattern for Call {
         let target = compiler.called_target(&self.endpoint, &OPTIONS, &place.span);
         let timeout = timeout(self.timeout.as_ref(), compiler);
         compiler.waits.call(timeout.unwrap_or_default(), target.as_ref().is_none_or(Target::is_repeatable));
-        let request = self.request(compiler);
-        if let (Some(name), Some(Target::Http(operation))) = (&self.request, &target)
-            && !operation.sends_document()
-        {
-            let message = "`request` has no effect, because this operation does not send the document";
-            compiler.no_effect(
-                &name.span,
-                message,
-                "remove `request`; the expressions of `http` read the original document",
-            );
-        }
+        let request = Mapping::of_request(self.request.as_ref(), target.as_ref(), compiler);
         let accepts = named(self.accepts.as_ref(), compiler);
         let cache = match &self.cache {
             Some(cache) => cache.compile(place, compiler).map(Some),
             None => Some(None),
         };
-        if let (Some(Some(request)), None) = (&request, &self.cache) {
+        let from = request.as_ref().and_then(|request| request.as_ref()?.takes());
+        if let (Some(from), None) = (from, &self.cache) {
             // The transform of the request has read the document by its source contract.
-            compiler.flow.becomes(Some(request.from().clone()));
+            compiler.flow.becomes(Some(from.clone()));
         }
-        let answer = Documents::of(accepts.as_ref().and_then(Option::as_ref));
-        let merge = self.merge(answer, compiler);
-        match (&accepts, &merge) {
-            (Some(contract), Some(None)) => compiler.flow.becomes(contract.clone()),
-            (_, Some(Some(_))) => {}
-            _ => compiler.flow.becomes_anything(),
+        let mut before = compiler.flow.clone();
+        let result = self.result(accepts.as_ref().map(Option::as_ref), compiler);
+        if let Some(Use::Variable(name)) = &result {
+            before.set_variable(name.clone(), Documents::null());
         }
+        let is_soap = matches!(&target, Some(Target::Http(operation)) if matches!(operation.body, Body::Soap { .. }));
+        let errors = Errors::compile(
+            self.errors.as_ref().unwrap_or(&WrittenErrors::default()),
+            &before,
+            is_soap,
+            place,
+            compiler,
+        );
         Some(Box::new(Compiled {
             target: target?,
             timeout: timeout?,
             request: request?,
             accepts: accepts?,
             cache: cache?,
-            merge: merge?,
+            result: result?,
+            errors,
         }))
     }
 }
@@ -198,7 +236,10 @@ impl Compiled {
         let id = run.request_id("");
         let (answer, name) = match run.answer(&id, self.accepts.as_ref()) {
             Some(answer) => (answer, None),
-            None => self.answer(run, &id).await?,
+            None => match self.answer(run, &id).await {
+                Ok(answered) => answered,
+                Err(failure) => return Box::pin(self.failed(failure, run)).await,
+            },
         };
         let flow = self.take(run, answer.clone())?;
         if let Some((cache, name)) = self.cache.as_ref().zip(name) {
@@ -207,6 +248,11 @@ impl Compiled {
         run.note_fetched(&answer.body);
         run.keep_answer(&id, answer);
         Ok(flow)
+    }
+
+    async fn failed(&self, failure: Failure, run: &mut Run<'_>) -> Result<Flow, Failure> {
+        let failure = failure.in_step(run.step().map(Text::as_str).unwrap_or_default());
+        self.errors.handle(failure, if let Use::Variable(name) = &self.result { Some(name) } else { None }, run).await
     }
 
     /// Returns the reply from the cache or from the participant. For a new reply, also returns the name under which the
@@ -253,17 +299,27 @@ impl Compiled {
         Ok(Refresh { request, accepts: self.accepts.clone(), stale, lifetime: cache.lifetime() })
     }
 
-    /// Replaces the document with the reply, or merges the reply into it.
     fn take(&self, run: &mut Run<'_>, answer: Message) -> Result<Flow, Failure> {
-        let Some(merge) = &self.merge else {
-            run.replace(answer, self.accepts.clone())?;
-            return Ok(Flow::Continue);
-        };
+        match &self.result {
+            Use::Document => run.replace(answer, self.accepts.clone())?,
+            Use::Variable(name) => {
+                let reply = self.read(run, answer)?;
+                run.set_variable(name, reply);
+            }
+            Use::Merged(Merge { expression, contract }) => {
+                let reply = self.read(run, answer)?;
+                let document = merged(run, expression, "reply", reply)?;
+                run.set(document, contract.as_ref())?;
+            }
+        }
+        Ok(Flow::Continue)
+    }
+
+    /// Returns the document of a reply, and sets `$reply_headers`.
+    fn read(&self, run: &mut Run<'_>, answer: Message) -> Result<Value, Failure> {
         let reply = run.read(&answer, self.accepts.as_ref())?;
         run.set_reply_headers(redaction::unmarked(answer.headers));
-        let document = merged(run, &merge.expression, "reply", reply)?;
-        run.set(document, merge.contract.as_ref())?;
-        Ok(Flow::Continue)
+        Ok(reply)
     }
 }
 
@@ -300,7 +356,15 @@ impl Step for Compiled {
     }
 
     fn sends(&self) -> Option<&Arc<Contract>> {
+        self.request.as_ref()?.gives()
+    }
+
+    fn mapped(&self, _target: usize) -> Option<Option<&Arc<Contract>>> {
         self.request.as_ref().map(Mapping::gives)
+    }
+
+    fn rejects(&self) -> bool {
+        self.errors.reject()
     }
 
     fn answers(&self) -> &[Option<Arc<Contract>>] {
@@ -312,12 +376,16 @@ impl Step for Compiled {
             Some(contract) => format!("a reply of contract {}", contract.reference()),
             None => "any reply".to_owned(),
         };
-        let merged = self.merge.as_ref().map(|merge| format!("; continue with {}", merge.expression.source()));
-        let (target, timeout) = (&self.target, self.timeout);
-        let mut text = format!("call {target}, wait up to {timeout:?} for {answer}{}", merged.unwrap_or_default());
+        let result = match &self.result {
+            Use::Document => String::new(),
+            Use::Variable(name) => format!("; keep it as ${name}"),
+            Use::Merged(merge) => format!("; continue with {}", merge.expression.source()),
+        };
+        let (target, timeout, rejected) = (&self.target, self.timeout, self.errors.rejected());
+        let mut text = format!("call {target}, wait up to {timeout:?} for {answer}{result}{rejected}");
         if let Some(cache) = &self.cache {
             text.push_str(&format!("; {}", cache.text()));
         }
-        Description::line(text)
+        Description { text, branches: self.errors.branches() }
     }
 }

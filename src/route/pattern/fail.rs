@@ -63,14 +63,18 @@ impl Pattern for Fail {
 
 impl Compiled {
     fn fail(&self, run: &mut Run<'_>) -> Result<Flow, Failure> {
-        let reason = match self.reason.one(run)? {
-            Value::String(text) => text.to_string(),
-            other => json::compact(&other),
-        };
-        let reason: String = reason.chars().take(LONGEST).collect();
+        let reason = reason(&self.reason.one(run)?);
         // Forgets the replies of this attempt, because only other replies can change the result of the next one.
         run.progress().begin_anew();
         Err(Failure::new(self.class, Stage::Process, Kind::Rejected, reason))
+    }
+}
+
+/// Converts a value to a reason.
+pub(super) fn reason(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.chars().take(LONGEST).collect(),
+        other => json::compact(other).chars().take(LONGEST).collect(),
     }
 }
 

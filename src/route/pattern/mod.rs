@@ -13,6 +13,7 @@ mod csv_settings;
 mod delay;
 mod fail;
 mod filter;
+mod forms;
 mod idempotent;
 mod log;
 mod message_history;
@@ -20,6 +21,7 @@ mod multicast;
 mod normalize;
 mod read_csv;
 mod recipient_list;
+mod reject;
 mod repeat;
 mod resequence;
 mod routing_slip;
@@ -34,6 +36,7 @@ mod timers;
 mod to;
 mod transform;
 mod validate;
+mod variables;
 mod wire_tap;
 mod write_csv;
 mod write_text;
@@ -115,6 +118,8 @@ patterns! {
     "read_csv" => ReadCsv(read_csv::ReadCsv);
     "write_csv" => WriteCsv(write_csv::WriteCsv);
     "write_text" => WriteText(write_text::WriteText);
+    "let" => Let(variables::Let);
+    "reject" => Reject(reject::Reject);
 }
 
 /// The settings of a pattern.

@@ -1,5 +1,6 @@
 //! Normalizer: converts messages of several contracts to one contract.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use schemars::JsonSchema;
@@ -18,7 +19,7 @@ use crate::route::engine::step::{Description, Flow, Step};
 use crate::transform::{Wanted, of_json};
 
 use super::Pattern;
-use super::transform::Mapping;
+use super::transform::{Mapping, WrittenMapping};
 use super::validate::Validation;
 
 /// Converts messages of several contracts to one contract. The first input whose rule matches the message determines
@@ -44,9 +45,9 @@ pub struct Input {
     /// messages.
     #[serde(default)]
     pub when: Option<Spanned<String>>,
-    /// The transform to the contract in `to`. If omitted, the message already has that contract and is only validated.
+    /// The transform to the contract in `to`, or `{ map: … }`. If omitted, the message already has that contract and is only validated.
     #[serde(default)]
-    pub transform: Option<Spanned<String>>,
+    pub transform: Option<WrittenMapping>,
 }
 
 #[derive(Debug)]
@@ -106,7 +107,7 @@ impl Pattern for Normalize {
 /// Registers the rules for the analysis. A rule should be true for the documents of its own input, but it also receives
 /// those of the other inputs.
 fn follow(inputs: &[(Option<Option<Expression>>, Option<Placed>)], compiler: &mut Compiler<'_>) {
-    let takes = |step: &Option<Placed>| step.as_ref().map(|placed| placed.takes.clone());
+    let takes = |step: &Option<Placed>| Some(step.as_ref()?.takes.clone()).filter(|takes| !takes.is_empty());
     let Some(all) = inputs.iter().map(|(_, step)| takes(step)).collect::<Option<Vec<_>>>() else { return };
     let any = of_json(&all.concat());
     for ((when, _), takes) in inputs.iter().zip(&all) {
@@ -119,33 +120,22 @@ fn follow(inputs: &[(Option<Option<Expression>>, Option<Placed>)], compiler: &mu
 impl Normalize {
     /// Compiles the step of an input.
     fn step(&self, input: &Input, to: Option<&Arc<Contract>>, id: &str, compiler: &mut Compiler<'_>) -> Option<Placed> {
-        let Some(name) = &input.transform else {
-            let to = to?.clone();
-            return Some(placed(id, "validate", Box::new(Validation::of(to.clone())), &self.to, [to.clone(), to]));
+        let placed = |pattern, step: Box<dyn Step>, span: &Range<usize>, from: Option<&Arc<Contract>>| {
+            let (takes, gives) = (from.into_iter().cloned().collect(), to.into_iter().cloned().collect());
+            Placed { id: Text::from(id), pattern, step, retry: None, span: span.clone(), takes, gives }
         };
-        let transform = compiler.transform(name)?;
-        if let Some(to) = to.filter(|to| to.reference() != transform.to().reference()) {
-            let message = format!("this transform produces `{}`, not `{}`", transform.to().reference(), to.reference());
-            compiler.report(
-                Diagnostic::error(codes::CONTRACT_MISMATCH, compiler.file, name.span.clone(), message)
-                    .hint(format!("use a transform to `{}`", to.reference())),
-            );
+        let Some(written) = &input.transform else {
+            return Some(placed("validate", Box::new(Validation::of(to?.clone())), &self.to.span, to));
+        };
+        let mapping = Mapping::compile(written, to, compiler)?;
+        if let Some((to, made)) = to.zip(mapping.gives()).filter(|(to, made)| to.reference() != made.reference()) {
+            let message = format!("this transform produces `{}`, not `{}`", made.reference(), to.reference());
+            let hint = format!("use a transform to `{}`", to.reference());
+            compiler.error(codes::CONTRACT_MISMATCH, &written.span, message, hint);
         }
-        let contracts = [transform.from().clone(), transform.to().clone()];
-        Some(placed(id, "transform", Box::new(Mapping::of(transform)), name, contracts))
+        let from = mapping.takes().cloned();
+        Some(placed("transform", Box::new(mapping), &written.span, from.as_ref()))
     }
-}
-
-/// Creates a step for documents of these contracts.
-fn placed(
-    id: &str,
-    pattern: &'static str,
-    step: Box<dyn Step>,
-    written: &Spanned<String>,
-    [from, to]: [Arc<Contract>; 2],
-) -> Placed {
-    let (id, span) = (Text::from(id), written.span.clone());
-    Placed { id, pattern, step, retry: None, span, takes: vec![from], gives: vec![to] }
 }
 
 impl Compiled {

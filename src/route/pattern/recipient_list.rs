@@ -92,7 +92,7 @@ impl Compiled {
         let count = u32::try_from(recipients.len()).unwrap_or(u32::MAX);
         run.in_parts(self.how, count, |position, fork| {
             if let Some(target) = recipients.get((position as usize).saturating_sub(1)) {
-                target.send(fork, &[])?;
+                target.send(fork, None, &[])?;
             }
             Ok(&self.nothing)
         })

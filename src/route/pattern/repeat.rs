@@ -49,6 +49,8 @@ impl Pattern for Loop {
         if self.steps.is_empty() {
             has_no_steps(compiler, &place.span, "loop");
         }
+        let before = compiler.flow.clone();
+        let round = compiler.flow.begins_round();
         let condition = compiler.expression(&self.condition);
         if let Some(holds) = condition.as_ref().and_then(Expression::constant_truth) {
             let message = if holds { "this condition never ends the loop" } else { "this loop never runs" };
@@ -58,8 +60,6 @@ impl Pattern for Loop {
             );
         }
         let at_most = number(compiler, Some(&self.at_most), MOST_ROUNDS).unwrap_or(1);
-        let before = compiler.flow.clone();
-        let round = compiler.flow.begins_round();
         let steps = compiler.guarded("loop", &self.steps, place.id);
         let references = |flow: &crate::route::compile::document_flow::DocumentFlow| -> Vec<String> {
             flow.known().map(|contract| contract.reference().to_owned()).collect()

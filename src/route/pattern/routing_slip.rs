@@ -68,6 +68,7 @@ impl Pattern for RoutingSlip {
             compiler.flow.becomes_made(Arc::clone(&round));
             let steps = compiler.guarded("routing_slip", steps, &format!("{}.{position}", place.id));
             ends.extend(compiler.flow.left());
+            compiler.flow.blur_variables();
             let _never_beyond = compiler.flow.take_end();
             stations.push((Text::from(name.as_str()), steps));
         }

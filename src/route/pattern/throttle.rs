@@ -1,5 +1,6 @@
 //! Throttle: limits the rate of messages.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use schemars::JsonSchema;
@@ -10,10 +11,13 @@ use crate::diagnostic::{Diagnostic, codes};
 use crate::endpoint::BoxFuture;
 use crate::message::Failure;
 use crate::route::compile::{Compiler, Place};
+use crate::route::engine::expression::Expression;
 use crate::route::engine::run::Run;
 use crate::route::engine::step::{Description, Flow, Step};
+use crate::transform::Wanted;
 
 use super::Pattern;
+use super::idempotent::key;
 use super::split::number;
 
 const MOST: u32 = 100_000;
@@ -30,12 +34,17 @@ pub struct Throttle {
     pub messages: Spanned<u32>,
     /// The period for this number of messages, such as `1s`, from `10ms` to `10m`.
     pub per: Spanned<String>,
+    /// A jq expression that returns a key, such as `.chat.id`. Each key then has a limit of its own. The step remembers up
+    /// to 100000 keys within one interval.
+    #[serde(default)]
+    pub key: Option<Spanned<String>>,
 }
 
 #[derive(Debug)]
 struct Compiled {
     id: String,
     every: Duration,
+    key: Option<Expression>,
     text: String,
 }
 
@@ -53,22 +62,30 @@ impl Pattern for Throttle {
             );
         }
         compiler.paced(every, &place.span);
-        let text = format!("let at most {messages} messages pass per {}", self.per.value);
-        Some(Box::new(Compiled { id: place.id.to_owned(), every, text }))
+        let key = match &self.key {
+            Some(key) => Some(compiler.expression_of_document(key, Wanted::Key("key"))?),
+            None => None,
+        };
+        let each = key.as_ref().map(|key| format!(" for each value of {}", key.source())).unwrap_or_default();
+        let text = format!("let at most {messages} messages pass per {}{each}", self.per.value);
+        Some(Box::new(Compiled { id: place.id.to_owned(), every, key, text }))
     }
 }
 
 impl Step for Compiled {
     fn run<'a>(&'a self, run: &'a mut Run<'_>) -> BoxFuture<'a, Result<Flow, Failure>> {
-        let ports = run.ports();
         Box::pin(async move {
-            ports.pass(&self.id, self.every).await;
+            let place = match &self.key {
+                Some(by) => Cow::Owned(format!("{} {}", self.id, key(&by.one(run)?)?)),
+                None => Cow::Borrowed(self.id.as_str()),
+            };
+            run.ports().pass(&place, self.every).await;
             Ok(Flow::Continue)
         })
     }
 
     fn reads_body(&self) -> bool {
-        false
+        self.key.as_ref().is_some_and(Expression::reads_document)
     }
 
     fn describe(&self) -> Description<'_> {

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::route::engine::sequence::Sequence;
+use crate::route::engine::sequence::{Placed, Sequence};
 use crate::route::engine::target::Destination;
 use crate::route::notation::spell;
 
@@ -43,9 +43,9 @@ pub(crate) fn needed(steps: &Sequence) -> Vec<Destination> {
 }
 
 /// Returns every endpoint of these steps, once.
-pub(crate) fn endpoints(steps: &Sequence) -> Vec<Destination> {
+pub(crate) fn endpoints(steps: &[&Placed]) -> Vec<Destination> {
     let mut found = Vec::new();
-    for endpoint in steps.all().into_iter().flat_map(|placed| placed.step.targets()).map(Destination::of) {
+    for endpoint in steps.iter().flat_map(|placed| placed.step.targets()).map(Destination::of) {
         if !found.contains(&endpoint) {
             found.push(endpoint);
         }

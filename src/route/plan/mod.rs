@@ -6,6 +6,7 @@ pub mod breaker;
 pub mod door;
 pub(crate) mod durability;
 pub mod error_form;
+mod finally;
 pub mod order;
 mod process;
 pub(crate) mod source;
@@ -49,6 +50,8 @@ pub struct Plan {
     pub(crate) door: Option<Door>,
     pub(crate) sources: Vec<ExternalSource>,
     pub(crate) steps: Sequence,
+    /// The steps before a dead letter.
+    pub(crate) finally: Sequence,
     pub(crate) reply: Option<Option<Arc<Contract>>>,
     pub(crate) error_form: Option<ErrorForm>,
     /// The property `type` of error replies.
@@ -83,6 +86,8 @@ pub struct Version {
     pub limits: Limits,
     /// The addresses that the route and the settings allow for replies.
     pub reply_addresses: ReplyAddresses,
+    /// The values and the rules of targets that the route takes from the settings.
+    pub settings: Vec<String>,
 }
 
 impl Plan {
@@ -142,9 +147,9 @@ impl Plan {
         &self.steps
     }
 
-    /// Returns every step of every branch.
+    /// Returns every step of every branch, also those before a dead letter.
     pub fn all_steps(&self) -> Vec<&Placed> {
-        self.steps.all()
+        [self.steps.all(), self.finally.all()].concat()
     }
 
     /// Returns whether the route replies, with the contract of the reply if it has one.

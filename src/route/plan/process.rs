@@ -91,6 +91,9 @@ impl Plan {
             Ok(flow) => flow,
             Err(failure) => return Err(Box::pin(run.fail(failure)).await),
         };
+        if let Some(rejection) = run.take_rejection() {
+            return Box::pin(self.reject(*rejection, delivery, &mut run)).await;
+        }
         let step = |run: &Run<'_>| run.step().cloned().unwrap_or_default();
         let ended = match flow {
             Flow::Later(time) => return Ok(Ended::delayed(step(&run), time)),
@@ -109,18 +112,9 @@ impl Plan {
             }
         };
         let (claimed, later) = (run.take_claimed(), run.take_later());
-        let mut conversation = run.take_conversation();
-        if let Some(conversation) = conversation.take_if(|conversation| !conversation.saves_after_send()) {
-            // A message that must wait for an endpoint saves only after that, because others may save in the meantime.
-            run.may_send()?;
-            progress.effects().add();
-            Box::pin(conversation.save(ports)).await?;
-        }
+        run.save_states(false).await?;
         run.publish().await?;
-        if let Some(cursor) = conversation {
-            progress.effects().add();
-            Box::pin(cursor.save(ports)).await?;
-        }
+        run.save_states(true).await?;
         for claimed in claimed {
             Box::pin(claimed.complete()).await?;
         }
@@ -131,6 +125,19 @@ impl Plan {
             Box::pin(join_all(later.into_iter().map(|refresh| refresh.ask(ports, self.limits())))).await;
         }
         Ok(ended)
+    }
+
+    /// Sends only the error reply. Without a sender who can get it, the message fails.
+    async fn reject(&self, rejection: Failure, request: &Delivery, run: &mut Run<'_>) -> Result<Ended, Failure> {
+        let reply_to = request.message.properties.reply_to.as_ref();
+        if reply_to.filter(|to| !to.is_empty()).and_then(|to| self.reply_addresses().resolve(to)).is_none() {
+            return Err(rejection);
+        }
+        let reply = self.error_reply(&rejection, request, run.progress().id_of(&request.message), run.ports());
+        // The sender can repeat a corrected request as soon as it has the reply.
+        drop(run.take_claimed());
+        run.reply_only(reply).await?;
+        Ok(Ended::at(Outcome::Rejected, rejection.step.unwrap_or_default()))
     }
 
     /// Continues at the step to which the route's own message belongs.
@@ -193,7 +200,7 @@ impl Plan {
     }
 
     /// Returns the number of immediate retries for a failure. A step with its own retries has already used them.
-    fn immediate(&self, failure: &Failure) -> u32 {
+    pub(super) fn immediate(&self, failure: &Failure) -> u32 {
         let own = failure.step.as_ref().is_some_and(|step| self.own_retries.contains(step));
         if own { 0 } else { self.retries.immediate }
     }

@@ -37,6 +37,8 @@ pub enum Handler {
     Cache,
     /// A reply for duplicates was not kept.
     Idempotent,
+    /// The steps after the last retry have failed, and the message still becomes a dead letter.
+    Finally,
 }
 
 impl Handler {
@@ -47,6 +49,7 @@ impl Handler {
             Self::ScatterGather => "scatter_gather",
             Self::Cache => "cache",
             Self::Idempotent => "idempotent",
+            Self::Finally => "finally",
         }
     }
 }
@@ -109,7 +112,7 @@ pub trait Ports: Send + Sync {
     /// Waits for this time.
     fn wait(&self, time: Duration) -> BoxFuture<'static, ()>;
 
-    /// Waits until the message may pass a rate-limited step.
+    /// Waits until the message may pass a rate-limited step. A step with keys has a name for each key.
     fn pass<'a>(&'a self, step: &'a str, every: Duration) -> BoxFuture<'a, ()>;
 
     /// Returns the current time.

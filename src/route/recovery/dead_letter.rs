@@ -122,6 +122,11 @@ pub fn dead_letter(
     message
 }
 
+/// Adds the failure of the steps in `on_error.finally` to a dead letter. It fits into the reserved part of the frame.
+pub(crate) fn note_finally(letter: &mut Message, failure: &Failure) {
+    letter.headers.insert(Text::borrowed(names::FAILURE_FINALLY), Field::text(shorten(&failure.to_string(), SHORT)));
+}
+
 /// Returns the headers for the fault of a participant, with their values if the failure has them.
 pub(crate) fn fault_headers(failure: &Failure) -> [(&'static str, Option<String>); 2] {
     let fault = failure.fault.as_deref();

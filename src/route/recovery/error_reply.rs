@@ -5,8 +5,10 @@
 
 use crate::format::json;
 use crate::message::{
-    Author, Class, Failure, Field, Headers, Kind, Message, Properties, Stage, Text, header_names as names,
+    Author, Class, ErrorAnswer, Failure, Field, Headers, Kind, Limits, Message, Properties, Stage, Text,
+    header_names as names,
 };
+use crate::route::body;
 use crate::route::notation::shorten;
 
 use super::problem::{self, MEDIA_TYPE, Problem};
@@ -31,7 +33,7 @@ pub fn error_reply(failure: &Failure, route: &str, message_id: Option<&Text>) ->
 }
 
 /// Returns the failure that a reply reports, if it is an error reply.
-pub(crate) fn error_of(answer: &Message) -> Option<Failure> {
+pub(crate) fn error_of(answer: &Message, limits: &Limits) -> Option<Failure> {
     if answer.headers.contains_key(names::OUTCOME) {
         let reason = "the participant has processed this request before, and its reply is no longer available";
         return Some(Failure::permanent(Kind::Participant, reason));
@@ -46,5 +48,7 @@ pub(crate) fn error_of(answer: &Message) -> Option<Failure> {
     let is_route = answer.headers.contains_key(names::ROUTE);
     let words = if is_route { problem::text_of(answer).unwrap_or_default() } else { text };
     let author = Author::Reporter(words.into());
-    Some(Failure { author, ..Failure::new(class, Stage::Process, Kind::Participant, reason) })
+    let status = answer.headers.get(names::FAILURE_STATUS).and_then(|status| status.as_str()?.parse().ok());
+    let answer = Some(Box::new(ErrorAnswer::new(status, body::document_or_text(answer, limits))));
+    Some(Failure { author, answer, ..Failure::new(class, Stage::Process, Kind::Participant, reason) })
 }

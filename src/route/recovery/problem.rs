@@ -13,6 +13,9 @@ use crate::route::notation::shorten;
 /// The media type of a problem document.
 pub const MEDIA_TYPE: &str = "application/problem+json";
 
+/// The status of a rejected request, unless the route chooses another one.
+pub(crate) const REJECTION: u16 = 422;
+
 /// The prefix of every `type`.
 const TYPE: &str = "urn:trunkline:problem:";
 /// The longest `detail`, in bytes.
@@ -31,7 +34,7 @@ const CONTENT_TYPE: Type = ("content_type", 415, "The message has a content type
 const SYNTAX: Type = ("syntax", 400, "The message cannot be read");
 const CONTRACT: Type = ("contract", 422, "The message does not match its contract");
 const CONVERSION: Type = ("conversion", 422, "The message cannot be converted without loss");
-const REJECTED: Type = ("rejected", 422, "The request was rejected");
+const REJECTED: Type = ("rejected", REJECTION, "The request was rejected");
 const CONFLICT: Type = ("rejected", 409, "The request was processed before, and its response is not available");
 const PARTICIPANT: Type = ("participant", 502, "A participant reported an error");
 const INVALID_REPLY: Type = ("participant", 502, "A participant sent an invalid reply");
@@ -80,7 +83,7 @@ impl<'a> Problem<'a> {
             (Kind::Contract, _) if is_about_message => about_message(CONTRACT),
             (Kind::Conversion, _) if is_about_message => about_message(CONVERSION),
             (Kind::State, Author::Sender) => hidden(CONFLICT),
-            (Kind::Rejected, _) => told(REJECTED),
+            (Kind::Rejected, _) => told((REJECTED.0, failure.status().unwrap_or(REJECTION), REJECTED.2)),
             (_, Author::Participant(_)) => hidden(INVALID_REPLY),
             (_, Author::Reporter(words)) if words.is_empty() => hidden(PARTICIPANT),
             (_, Author::Reporter(words)) => Self { detail: words, ..hidden(PARTICIPANT) },

@@ -62,6 +62,11 @@ impl Progress {
         progress
     }
 
+    /// Returns the progress of steps that run after the last attempt. They share only the id of the message.
+    pub(crate) fn afterwards(&self) -> Self {
+        Self { id: self.id.clone(), ..Self::default() }
+    }
+
     /// Starts another attempt.
     pub(crate) fn begin(&self) {
         if let Some(calls) = self.calls.get() {

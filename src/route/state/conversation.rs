@@ -3,7 +3,7 @@
 //! The record has three lines of JSON: the messages that saved it last, the previous state, and the current state. A
 //! message that is redelivered after it has saved sees the previous state, does the same again, and saves nothing.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 
@@ -20,6 +20,65 @@ const DIGITS: usize = 32;
 const SPACE: &str = "state/";
 /// The number of messages that are remembered. A message that is redelivered later than that saves again.
 const KNOWN: usize = 32;
+
+/// The variable of a state, unless the route names another one.
+pub(crate) const STATE: &str = "state";
+
+/// The states that a message has loaded.
+#[derive(Default)]
+pub(crate) struct States {
+    loaded: Vec<Conversation>,
+    /// The variables with their records.
+    variables: Vec<(Text, Name)>,
+}
+
+impl States {
+    /// Returns the value of a record if it is loaded.
+    pub(crate) fn seen(&self, record: &Name) -> Option<&Value> {
+        self.loaded.iter().find(|loaded| loaded.name == *record).map(|loaded| &loaded.seen)
+    }
+
+    pub(crate) fn add(&mut self, conversation: Conversation) {
+        self.loaded.push(conversation);
+    }
+
+    /// Notes that a variable has the value of a record.
+    pub(crate) fn name(&mut self, variable: Text, record: Name) {
+        self.variables.push((variable, record));
+    }
+
+    /// Sets the value that a loaded record gets after the last step.
+    pub(crate) fn save_record(&mut self, record: &Name, save: Save) {
+        if let Some(loaded) = self.loaded.iter_mut().find(|loaded| loaded.name == *record) {
+            loaded.save = Some(save);
+        }
+    }
+
+    /// Does the same for the record of a variable. Fails if its `load` is in a branch that did not run.
+    pub(crate) fn save_variable(&mut self, variable: &str, save: Save) -> Result<(), Failure> {
+        let Some((_, record)) = self.variables.iter().find(|(name, _)| name == variable).cloned() else {
+            return Err(Failure::permanent(Kind::State, "nothing to save: no state was loaded for this message"));
+        };
+        self.save_record(&record, save);
+        Ok(())
+    }
+
+    /// Takes the changes that are due before the sends, or after them.
+    pub(crate) fn take_changes(&mut self, is_after_send: bool, now: SystemTime) -> Vec<Change> {
+        let is_due =
+            |loaded: &mut Conversation| loaded.save.as_ref().is_some_and(|save| save.is_after_send == is_after_send);
+        self.loaded.extract_if(.., is_due).filter_map(|loaded| loaded.change(now)).collect()
+    }
+}
+
+/// Saves states in one transaction. They are durable when this resolves.
+pub(crate) async fn commit(changes: &[Change], ports: &dyn Ports) -> Result<(), Failure> {
+    if ports.commit(changes, WhenFull::Refuse).await? {
+        return Ok(());
+    }
+    let reason = "another message saved the same state in the meantime";
+    Err(Failure::new(Class::Transient, Stage::Process, Kind::State, reason))
+}
 
 /// A state that was loaded.
 pub struct Conversation {
@@ -70,38 +129,14 @@ impl Conversation {
         Ok(Self { name, expect: Expect::Version(version), by, now, seen, who, save: None })
     }
 
-    /// Returns the state that the message sees.
-    pub fn seen(&self) -> &Value {
-        &self.seen
-    }
-
-    /// Sets the value that is saved after the last step.
-    pub(crate) fn set(&mut self, save: Save) {
-        self.save = Some(save);
-    }
-
-    /// Whether the new value must wait for the confirms of all sends.
-    pub(crate) fn saves_after_send(&self) -> bool {
-        self.save.as_ref().is_some_and(|save| save.is_after_send)
-    }
-
-    /// Saves the new value, if there is one. It is durable when this resolves.
-    pub async fn save(self, ports: &dyn Ports) -> Result<(), Failure> {
-        let Some(Save { text, keep, .. }) = self.save else { return Ok(()) };
-        if self.by.contains(&self.who) {
-            return Ok(());
-        }
+    /// Returns the change that saves the new value, unless the message has saved it before.
+    fn change(self, now: SystemTime) -> Option<Change> {
+        let Save { text, keep, .. } = self.save.filter(|_| !self.by.contains(&self.who))?;
         let forgotten = (self.by.len() + 1).saturating_sub(KNOWN);
         let by: Value = self.by.into_iter().skip(forgotten).chain([self.who]).collect();
         let mut value = format!("{}\n{}\n", json::compact(&by), json::compact(&self.now)).into_bytes();
         value.extend(text);
-        let until = ports.now().checked_add(keep);
-        let change = Change { name: self.name, expect: self.expect, to: Some((Bytes::from(value), until)) };
-        if ports.commit(&[change], WhenFull::Refuse).await? {
-            return Ok(());
-        }
-        let reason = "another message saved the same state in the meantime";
-        Err(Failure::new(Class::Transient, Stage::Process, Kind::State, reason))
+        Some(Change { name: self.name, expect: self.expect, to: Some((Bytes::from(value), now.checked_add(keep))) })
     }
 }
 

@@ -55,11 +55,11 @@ const MISTAKES: &[(&str, &str)] = &[
     ),
     (
         "caches",
-        "from: { amqp: { queue: q } }\nsteps:\n  - call: { amqp: { routing_key: k }, cache: { key: .a, keep: 0s, stale: 1d } }\n  - call: { amqp: { routing_key: k }, cache: { key: '.a |' } }\nreply: {}",
+        "from: { amqp: { queue: q } }\nsteps:\n  - call: { amqp: { routing_key: k }, cache: { key: .a, keep: 0s, stale: 1w } }\n  - call: { amqp: { routing_key: k }, cache: { key: '.a |' } }\nreply: {}",
     ),
     (
         "states",
-        "from: { amqp: { queue: q } }\nsteps:\n  - state: { save: . }\n  - state: { load: a b, key: .a }\n  - state: { load: a, key: .a, save: . }\n  - state: { load: a, key: .a }\n  - state: { save: ., keep: 1d }\n  - to: { amqp: { routing_key: k } }",
+        "from: { amqp: { queue: q } }\nsteps:\n  - state: { save: . }\n  - state: { load: a b, key: .a }\n  - state: { load: a, key: .a, save: . }\n  - state: { load: a, key: .a }\n  - state: { save: ., keep: 1w }\n  - to: { amqp: { routing_key: k } }",
     ),
     (
         "groups",
@@ -67,7 +67,7 @@ const MISTAKES: &[(&str, &str)] = &[
     ),
     (
         "sequences",
-        "from: { amqp: { queue: q } }\nsteps:\n  - call: { amqp: { routing_key: k } }\n  - resequence: { key: .a, number: 7, timeout: 500ms, limit: 0 }\n  - split: { by: .a, steps: [resequence: { key: '.a |', number: .n, timeout: 5m, keep: 1d }] }\nreply: {}",
+        "from: { amqp: { queue: q } }\nsteps:\n  - call: { amqp: { routing_key: k } }\n  - resequence: { key: .a, number: 7, timeout: 500ms, limit: 0 }\n  - split: { by: .a, steps: [resequence: { key: '.a |', number: .n, timeout: 5m, keep: 1w }] }\nreply: {}",
     ),
     (
         "a message that is late",

@@ -155,7 +155,6 @@ fn mistakes_are_named() {
     let two = "ask: { a: { amqp: { routing_key: a } }, b: { amqp: { routing_key: b } } }";
     for (steps, expected) in [
         ("call: { amqp: { routing_key: k }, contract: none }".to_owned(), "`contract` describes the result of `merge`"),
-        ("call: { amqp: { routing_key: k }, request: t }".to_owned(), "`request` needs a `merge`"),
         ("call: { amqp: { routing_key: k }, merge: '.reply |' }".to_owned(), "expected"),
         ("scatter_gather: { ask: {} }".to_owned(), "`scatter_gather` calls 0 participants"),
         (format!("scatter_gather: {{ {two} }}"), "`gather` is required to merge several replies"),

@@ -7,8 +7,9 @@ use futures_util::FutureExt;
 use crate::endpoint::Delivery;
 use crate::endpoint::store::Name;
 use crate::message::{Class, Failure, Kind, Limits, Stage};
+use crate::route::ports::Ports;
 use crate::route::ports::fake::Fake;
-use crate::route::state::conversation::{Conversation, Save};
+use crate::route::state::conversation::{Conversation, Save, States, commit};
 
 use super::{delivery, plan, process};
 
@@ -97,17 +98,23 @@ fn of_two_that_have_loaded_the_same_one_saves() {
         let limits = Limits::default();
         let loaded = Conversation::load(&ports, name.clone(), plan.name(), id, &delivery.message, &limits);
         let loaded = loaded.now_or_never().expect("fakes never wait");
-        let mut loaded = loaded.expect("no failure");
-        loaded.set(Save { text: id.as_bytes().into(), keep: Duration::from_secs(60), is_after_send: false });
-        loaded
+        let mut states = States::default();
+        states.add(loaded.expect("no failure"));
+        states.save_record(
+            &name,
+            Save { text: id.as_bytes().into(), keep: Duration::from_secs(60), is_after_send: false },
+        );
+        states
     };
-    let save = |loaded: Conversation| loaded.save(&ports).now_or_never().expect("fakes never wait");
+    let save = |mut states: States| {
+        commit(&states.take_changes(false, ports.now()), &ports).now_or_never().expect("fakes never wait")
+    };
     let (one, other) = (load("1"), load("2"));
     save(one).expect("is the first");
     let failure = save(other).expect_err("is late");
     assert_eq!((failure.class, failure.kind), (Class::Transient, Kind::State));
     // A retry sees the new state, and saves.
     let again = load("2");
-    assert_eq!(again.seen(), &crate::format::json::read(b"1", &Limits::default()).expect("JSON"));
+    assert_eq!(again.seen(&name), Some(&1.into()));
     save(again).expect("no other message was faster");
 }

@@ -138,6 +138,10 @@ fn failures(out: &mut String, plan: &Plan) -> fmt::Result {
     }
     writeln!(out, "  permanent (contract, mapping, ...): 1 attempt, then dead letter")?;
     writeln!(out, "  connection lost: the message stays in its queue and is redelivered")?;
+    if !plan.finally.steps.is_empty() {
+        writeln!(out, "  before the dead letter, with the original message and $failure:")?;
+        sequence(out, &plan.finally, "    ")?;
+    }
     writeln!(out, "  dead letters: queue {dead}, with the reason in the headers `trunkline-failure-...`")?;
     if plan.reply().is_some() {
         write!(out, "  the sender then gets an error reply: ")?;

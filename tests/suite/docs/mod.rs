@@ -56,7 +56,7 @@ fn blocks(text: &str) -> Vec<Block> {
 }
 
 /// The extensions of files that the pages show.
-const FILES: [&str; 8] = ["yaml", "json", "xsd", "xml", "py", "js", "java", "go"];
+const FILES: [&str; 9] = ["yaml", "json", "xsd", "xml", "jq", "py", "js", "java", "go"];
 
 /// Returns the name and the text of the file in a block. The name is at the end of the sentence above the block, for
 /// example "Save it as `routes/a.yaml`:", or in a comment on the first line.
@@ -140,7 +140,9 @@ fn every_block_is_what_it_says() {
                     let joined = block.text.replace("\n  ", " ");
                     joined.lines().for_each(|line| is_command(line, &makefile, &place));
                 }
-                "python" | "js" | "java" | "go" => assert!(file_of(&block).is_some(), "{place}: no program name"),
+                "jq" | "python" | "js" | "java" | "go" => {
+                    assert!(file_of(&block).is_some(), "{place}: no program name")
+                }
                 "yaml" | "xml" | "text" => {}
                 other => panic!("{place}: no test checks blocks of `{other}`"),
             }

@@ -21,7 +21,7 @@ pub(crate) struct Gateway {
     pub(crate) daemon: Daemon,
     /// The host and port of the HTTP listener.
     pub(crate) address: String,
-    broker: String,
+    pub(crate) broker: String,
     client: reqwest::Client,
 }
 

@@ -14,6 +14,7 @@ pub mod docs;
 mod outline;
 mod place;
 pub mod plan;
+mod portable;
 mod reference;
 mod registry;
 mod resolve;

@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use super::text::Text;
+use super::value::Value;
 use super::violation::Violations;
 
 /// The class of a failure, which decides whether a retry can help.
@@ -53,7 +54,7 @@ pub enum Kind {
     Connection,
     /// A participant replied with an error, or the request has no reply address.
     Participant,
-    /// The step `fail` of the route rejected the message.
+    /// The step `fail` or `reject` of the route rejected the message.
     Rejected,
     /// The body was moved to a store and is no longer there.
     Claim,
@@ -114,6 +115,25 @@ pub struct Failure {
     pub retry_after: Option<Duration>,
     /// The fault that the participant has reported.
     pub fault: Option<Box<Fault>>,
+    /// The answer in which the participant has reported the error.
+    pub answer: Option<Box<ErrorAnswer>>,
+}
+
+/// The answer of a participant that reports an error.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ErrorAnswer {
+    /// The status, as in HTTP.
+    pub status: Option<u16>,
+    /// The document, or the text of a body that is none.
+    pub body: Value,
+}
+
+impl ErrorAnswer {
+    /// Creates an answer.
+    pub fn new(status: Option<u16>, body: Value) -> Self {
+        Self { status, body }
+    }
 }
 
 /// The parts of a participant's error that a route can act on. The sender of the message never sees them.
@@ -149,6 +169,7 @@ impl Failure {
             left: None,
             retry_after: None,
             fault: None,
+            answer: None,
         }
     }
 
@@ -175,6 +196,11 @@ impl Failure {
         // A few more bytes than `QUOTED`, because the last character may be incomplete.
         let beginning = reply.get(..QUOTED + 4).unwrap_or(reply);
         Self { author: Author::Participant(String::from_utf8_lossy(beginning).into()), ..self }
+    }
+
+    /// Returns the status of the participant's answer, if there is one.
+    pub fn status(&self) -> Option<u16> {
+        self.answer.as_ref()?.status
     }
 
     /// Sets the step, unless an inner step is already set.

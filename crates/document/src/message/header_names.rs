@@ -50,6 +50,8 @@ pub const FAILURE_REPLY: &str = "trunkline-failure-reply";
 pub const FAILURE_CODE: &str = "trunkline-failure-code";
 /// The detail of a SOAP fault as XML: its only element, or else the whole element `detail`. It is cut after 8 KiB.
 pub const FAILURE_DETAIL: &str = "trunkline-failure-detail";
+/// The failure of the steps in `on_error.finally`, if they have failed, too.
+pub const FAILURE_FINALLY: &str = "trunkline-failure-finally";
 /// The time of the failure, in RFC 3339 format.
 pub const FAILED_AT: &str = "trunkline-failed-at";
 /// The number of times that the route has processed the message.

@@ -16,7 +16,7 @@ pub mod wire;
 
 use bytes::Bytes;
 
-pub use failure::{Author, Class, Failure, Fault, Kind, QUOTED, Stage};
+pub use failure::{Author, Class, ErrorAnswer, Failure, Fault, Kind, QUOTED, Stage};
 pub use field::{Field, Headers, Properties};
 pub(crate) use inline_cache::Near;
 pub use limits::Limits;

@@ -8,7 +8,7 @@ use crate::diagnostic::{Diagnostic, Severity, SourceFile, codes};
 use crate::message::Value;
 
 use super::documents::{Documents, shape, wanted_shape};
-use super::lang::{Finding, Shape, Target, misfits};
+use super::lang::{Context, Finding, Shape, Target, misfits};
 use super::{Embedded, Transform};
 
 /// Requirement on the result of an expression.
@@ -203,19 +203,23 @@ impl Entrance {
 }
 
 impl Embedded {
+    fn analyze<T>(&self, analysis: impl FnOnce(Context<'_>) -> T) -> T {
+        analysis(Context { source: self.source(), variables: &self.variable_shapes() })
+    }
+
     /// Analyzes the program for inputs of a shape.
     fn follow(&self, input: &Shape, target: Option<Target<'_>>) -> Vec<Finding> {
-        self.program().follow(self.source(), input, target)
+        self.analyze(|context| self.program().follow(context, input, target))
     }
 
     /// Narrows a shape to the documents for which the program, as a condition, holds or does not hold.
     pub(super) fn narrows(&self, input: &Shape, holds: bool) -> Shape {
-        self.program().narrows(self.source(), input, holds)
+        self.analyze(|context| self.program().narrows(context, input, holds))
     }
 
     /// Returns the shape of the outputs. With `tells`, a mistake makes its value unknown, so it counts only once.
     pub(super) fn gives(&self, input: &Shape, tells: bool) -> Shape {
-        self.program().gives(self.source(), input, tells)
+        self.analyze(|context| self.program().gives(context, input, tells))
     }
 
     fn tell(&self, finding: Finding) -> Diagnostic {

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use crate::contract::{Contract, Registry};
 use crate::diagnostic::yaml::{self, Spanned};
-use crate::diagnostic::{Diagnostic, SourceFile};
-use crate::message::{Number, Text, Value};
+use crate::diagnostic::{Diagnostic, SourceFile, codes};
+use crate::message::Text;
 
-use super::lang::Tables;
+use super::lang::{Definitions, Tables};
 use super::model::{Cell, Model};
-use super::{Embedded, Uses};
+use super::{Documents, Embedded, Scope, StepVariables, Uses, check_variable_name};
 
 /// A mapping from documents of one contract to documents of another. It is immutable and shared between messages.
 #[derive(Debug)]
@@ -24,13 +24,21 @@ pub struct Transform {
 impl Transform {
     /// Compiles a transform file. `name` is its path below `transforms/` without the extension.
     pub fn compile(name: &str, file: &SourceFile, registry: &Registry) -> Result<Self, Vec<Diagnostic>> {
+        Self::compile_in(Scope::new(registry, &Definitions::default()), name, file)
+    }
+
+    /// Does the same in a project with values and functions.
+    pub fn compile_in(scope: Scope<'_>, name: &str, file: &SourceFile) -> Result<Self, Vec<Diagnostic>> {
         let model: Model = yaml::parse(file)?;
         let mut wrong = Vec::new();
-        let from = resolve(registry, file, &model.from, &mut wrong);
-        let to = resolve(registry, file, &model.to, &mut wrong);
-        let map = Embedded::compile_with(file, &model.map, &tables(file, &model.tables), Some(registry));
+        let from = resolve(scope.contracts, file, &model.from, &mut wrong);
+        let to = resolve(scope.contracts, file, &model.to, &mut wrong);
+        let variables = variables(file, &model.variables, &mut wrong);
+        let map = Embedded::compile_in(scope, file, &model.map, &tables(file, &model.tables), &variables);
         match (from, to, map.map_err(|mistakes| wrong.extend(mistakes))) {
-            (Some(from), Some(to), Ok(map)) => Ok(Self { name: name.to_owned(), from, to, map: Arc::new(map) }),
+            (Some(from), Some(to), Ok(map)) if wrong.is_empty() => {
+                Ok(Self { name: name.to_owned(), from, to, map: Arc::new(map) })
+            }
             _ => Err(wrong),
         }
     }
@@ -86,14 +94,18 @@ fn resolve(
     }
 }
 
-fn tables(file: &SourceFile, written: &BTreeMap<String, BTreeMap<String, Spanned<Cell>>>) -> Tables {
-    let value = |cell: &Spanned<Cell>| match (&cell.value.0, file.text.get(cell.span.clone())) {
-        // YAML reads 1.10 as a double. The text of the file has the number as written.
-        (Value::Number(number), Some(text)) => {
-            Value::Number(Number::parse(text.trim()).unwrap_or_else(|| number.clone()))
+fn variables(file: &SourceFile, names: &[Spanned<String>], wrong: &mut Vec<Diagnostic>) -> StepVariables {
+    for name in names {
+        if let Err(reason) = check_variable_name(name) {
+            let found = Diagnostic::error(codes::VALUE_INVALID, file, name.span.clone(), reason);
+            wrong.push(found.hint("list the variables that routes set with `let` or `into`, without `$`"));
         }
-        (value, _) => value.clone(),
-    };
+    }
+    names.iter().map(|name| (Text::from(name.as_str()), Documents::anything())).collect()
+}
+
+fn tables(file: &SourceFile, written: &BTreeMap<String, BTreeMap<String, Spanned<Cell>>>) -> Tables {
+    let value = |cell: &Spanned<Cell>| cell.as_written(file.text.get(cell.span.clone()));
     let table = |cells: &BTreeMap<String, Spanned<Cell>>| {
         cells.iter().map(|(key, cell)| (Text::from(key.as_str()), value(cell))).collect()
     };

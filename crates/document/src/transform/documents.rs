@@ -24,6 +24,7 @@ pub struct Documents {
 #[derive(Debug)]
 enum What {
     Anything,
+    Null,
     Of(Arc<Contract>),
     /// Members, each with a flag that is true if the member is always present.
     Object(Vec<(Text, Arc<Documents>, bool)>),
@@ -50,6 +51,11 @@ impl Documents {
     /// Returns documents about which nothing is known.
     pub fn anything() -> Arc<Self> {
         Self::new(What::Anything, &[])
+    }
+
+    /// Returns the value `null`.
+    pub fn null() -> Arc<Self> {
+        Self::new(What::Null, &[])
     }
 
     /// Returns the documents of a contract. Without a contract, nothing is known about them.
@@ -86,7 +92,8 @@ impl Documents {
 
     /// Returns the outputs of an expression for these documents.
     pub fn made(expression: &Arc<Embedded>, input: &Arc<Self>) -> Arc<Self> {
-        Self::new(What::Made(Arc::clone(expression), Arc::clone(input)), &[input])
+        let parts: Vec<_> = expression.variable_documents().chain([input]).collect();
+        Self::new(What::Made(Arc::clone(expression), Arc::clone(input)), &parts)
     }
 
     /// Returns the union of these documents.
@@ -160,7 +167,7 @@ impl Documents {
     /// Returns whether the documents are JSON made by expressions, without a contract.
     pub(super) fn are_plain(&self) -> bool {
         match &self.what {
-            What::Object(_) | What::Array(..) | What::Item(_) | What::Made(..) => true,
+            What::Null | What::Object(_) | What::Array(..) | What::Item(_) | What::Made(..) => true,
             What::OneOf(all) => all.iter().all(|one| one.are_plain()),
             What::Round(first, stays) => stays.get() == Some(&true) && first.are_plain(),
             What::Where(documents, ..) => documents.are_plain(),
@@ -188,6 +195,7 @@ impl Documents {
     pub(super) fn shape(&self) -> &Shape {
         self.shape.get_or_init(|| match &self.what {
             What::Anything => Shape::anything(),
+            What::Null => Shape::null(),
             What::Of(contract) => shape(contract),
             What::Object(members) => {
                 let members = members.iter().map(|(name, part, certain)| (name.clone(), part.shape(), *certain));

@@ -1,15 +1,16 @@
 //! A program embedded in a user's file. Its errors and failures refer to their position in that file.
 
+use std::borrow::Cow;
 use std::ops::Range;
 use std::sync::Arc;
 
 use crate::contract::{Contract, Registry};
 use crate::diagnostic::yaml::{Spanned, scalar_offset};
 use crate::diagnostic::{Diagnostic, SourceFile};
-use crate::message::{Failure, Kind, Limits, Value};
+use crate::message::{Failure, Kind, Limits, Text, Value};
 
-use super::lang::{CompileError, Origin, Program, RunError, Tables};
-use super::{Uses, VARIABLES};
+use super::lang::{CompileError, Definitions, Origin, Program, RunError, Shape, Tables};
+use super::{Documents, Scope, StepVariables, Uses, VARIABLES, Variables};
 
 /// A compiled program with the file that contains it.
 #[derive(Debug)]
@@ -17,6 +18,8 @@ pub struct Embedded {
     program: Program,
     file: SourceFile,
     written: Spanned<String>,
+    /// The variables of steps that the program reads: their index, their name and their possible values.
+    step_variables: Vec<(usize, Text, Arc<Documents>)>,
 }
 
 impl Embedded {
@@ -38,14 +41,86 @@ impl Embedded {
         tables: &Tables,
         contracts: Option<&Registry>,
     ) -> Result<Self, Vec<Diagnostic>> {
-        let program = Program::compile_with(&written.value, &VARIABLES, tables, contracts).map_err(|errors| {
-            let diagnostic = |error: CompileError| {
-                let span = in_file(file, written, &error.span);
-                Diagnostic { hint: error.hint, ..Diagnostic::error(error.code, file, span, error.message) }
-            };
-            errors.into_iter().map(diagnostic).collect::<Vec<_>>()
-        })?;
-        Ok(Self { program, file: file.clone(), written: written.clone() })
+        Self::new(file, written, tables, contracts, None, &StepVariables::new())
+    }
+
+    /// Compiles a program of a project, which can also read the variables that steps have set.
+    ///
+    /// # Errors
+    /// All mistakes in the program.
+    pub fn compile_in(
+        scope: Scope<'_>,
+        file: &SourceFile,
+        written: &Spanned<String>,
+        tables: &Tables,
+        variables: &StepVariables,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        Self::new(file, written, tables, Some(scope.contracts), Some(scope.definitions), variables)
+    }
+
+    fn new(
+        file: &SourceFile,
+        written: &Spanned<String>,
+        tables: &Tables,
+        contracts: Option<&Registry>,
+        definitions: Option<&Definitions>,
+        variables: &StepVariables,
+    ) -> Result<Self, Vec<Diagnostic>> {
+        let further = variables.keys().map(Text::as_str).filter(|name| !VARIABLES.contains(name));
+        let names: Vec<&str> = VARIABLES.into_iter().chain(further).collect();
+        let program =
+            Program::compile_with(&written.value, &names, tables, contracts, definitions).map_err(|errors| {
+                let diagnostic = |error: CompileError| {
+                    let span = in_file(file, written, &error.span);
+                    Diagnostic { hint: error.hint, ..Diagnostic::error(error.code, file, span, error.message) }
+                };
+                errors.into_iter().map(diagnostic).collect::<Vec<_>>()
+            })?;
+        let read = names.iter().enumerate().filter(|(at, _)| program.uses(*at)).filter_map(|(at, name)| {
+            variables.get_key_value(*name).map(|(name, documents)| (at, name.clone(), Arc::clone(documents)))
+        });
+        let step_variables = read.collect();
+        Ok(Self { program, file: file.clone(), written: written.clone(), step_variables })
+    }
+
+    /// Returns the variables that the program reads in addition to [`VARIABLES`].
+    pub fn step_variables(&self) -> impl Iterator<Item = &Text> {
+        self.step_variables.iter().filter(|(at, ..)| *at >= VARIABLES.len()).map(|(_, name, _)| name)
+    }
+
+    /// Returns the values for a run: those of [`VARIABLES`], and those that `value_of` has for the variables of steps.
+    pub fn bind<'v>(&self, fixed: &'v Variables, value_of: impl Fn(&str) -> Value) -> Cow<'v, [Value]> {
+        let mut values = Cow::Borrowed(fixed.as_slice());
+        for (at, name, _) in self.step_variables.iter().filter(|(at, ..)| *at >= VARIABLES.len()) {
+            values.to_mut().resize(*at, Value::Null);
+            values.to_mut().push(value_of(name));
+        }
+        values
+    }
+
+    /// Returns the possible values of the variables that steps have set.
+    pub(super) fn variable_documents(&self) -> impl Iterator<Item = &Arc<Documents>> {
+        self.step_variables.iter().map(|(.., documents)| documents)
+    }
+
+    /// Returns the shapes of the variables by their index.
+    pub(super) fn variable_shapes(&self) -> Vec<Shape> {
+        let mut shapes = Vec::new();
+        for (at, _, documents) in &self.step_variables {
+            shapes.resize_with(*at, Shape::anything);
+            shapes.push(documents.shape().clone());
+        }
+        shapes
+    }
+
+    /// Returns the included files of functions.
+    pub fn included(&self) -> &[SourceFile] {
+        self.program.files()
+    }
+
+    /// Returns the parts of `$values` that the program reads.
+    pub fn values(&self) -> &[Value] {
+        self.program.values()
     }
 
     pub(super) fn program(&self) -> &Program {

@@ -8,6 +8,7 @@ mod documents;
 mod embedded;
 mod model;
 mod run;
+mod scope;
 #[doc(hidden)]
 pub mod time_zone;
 
@@ -21,6 +22,7 @@ pub use compile::Transform;
 pub use documents::{Documents, of_json};
 pub use embedded::Embedded;
 pub use model::{Cell, Model};
+pub use scope::{Scope, StepVariables, check_variable_name};
 
 /// The variables of every mapping and expression, in the order in which a run binds them: `$headers`,
 /// `$properties`, `$route`, `$message`, `$state`, `$reply_headers`, `$caller`.

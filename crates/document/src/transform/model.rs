@@ -25,6 +25,10 @@ pub struct Model {
     /// Lookup tables by name, for `table("name")`. The mapping fails if a table has no entry for a key.
     #[serde(default)]
     pub tables: BTreeMap<String, BTreeMap<String, Spanned<Cell>>>,
+    /// The variables of routes that the program reads, such as `[intent]` for `$intent`. Each route must set them before it
+    /// uses the transform.
+    #[serde(default)]
+    pub variables: Vec<Spanned<String>>,
     /// The jq program that builds the target document.
     pub map: Spanned<String>,
 }
@@ -32,6 +36,16 @@ pub struct Model {
 /// The value for a key of a table. It can have any type.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Cell(pub Value);
+
+impl Cell {
+    /// Returns the value with the digits of its text in the file. YAML reads 1.10 as a double.
+    pub fn as_written(&self, text: Option<&str>) -> Value {
+        match (&self.0, text.and_then(|text| Number::parse(text.trim()))) {
+            (Value::Number(_), Some(number)) => Value::Number(number),
+            (value, _) => value.clone(),
+        }
+    }
+}
 
 impl<'de> Deserialize<'de> for Cell {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {

@@ -35,6 +35,14 @@ impl Error {
         if is_unwritten { Self::NotSent(reason) } else { Self::Unknown(reason) }
     }
 
+    /// Converts the error of a login to the error of a request, of which the target has received nothing.
+    pub(super) fn of_login(self, summary: &str) -> Self {
+        match self {
+            Self::NotSent(reason) | Self::Unknown(reason) => Self::NotSent(format!("{summary}: {reason}")),
+            Self::Refused(reason) => Self::Refused(format!("{summary}: {reason}")),
+        }
+    }
+
     /// Classifies an error of a connection without a request.
     pub(super) fn from_connector(error: &(dyn StdError + 'static)) -> Self {
         match find::<PrivateAddress>(error) {

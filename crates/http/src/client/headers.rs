@@ -16,18 +16,13 @@ pub(super) struct FixedHeaders(HeaderMap);
 
 impl FixedHeaders {
     pub(super) fn new(settings: &Settings) -> Result<Self, SettingsError> {
-        let mut headers = HeaderMap::new();
-        for (name, value) in &settings.headers {
-            let wrong = |reason| SettingsError::Header { name: name.clone(), reason };
-            let header = HeaderName::try_from(name).map_err(|_| wrong("has an invalid name"))?;
-            if is_reserved(&header) {
-                return Err(wrong("is set by the client itself"));
-            }
-            if header == AUTHORIZATION && settings.authentication.is_some() {
-                return Err(wrong("conflicts with the authentication"));
-            }
-            let value = secret(value).ok_or_else(|| wrong("has an invalid value"))?;
-            headers.try_append(header, value).map_err(|_| wrong("is one too many"))?;
+        let mut headers = secrets(&settings.headers)?;
+        let of_login = match &settings.authentication {
+            Some(Authentication::OAuth(oauth)) => Some(oauth.header_name()?),
+            other => other.as_ref().map(|_| AUTHORIZATION),
+        };
+        if let Some(name) = of_login.filter(|name| headers.contains_key(name)) {
+            return Err(SettingsError::Header { name: name.to_string(), reason: "conflicts with the authentication" });
         }
         let authorization = match &settings.authentication {
             Some(Authentication::Basic { user, .. }) if user.contains(':') => None,
@@ -54,6 +49,24 @@ impl FixedHeaders {
         }
         Ok(headers)
     }
+}
+
+/// Converts headers of the settings. No `Debug` output shows their values.
+pub(super) fn secrets(written: &[(String, String)]) -> Result<HeaderMap, SettingsError> {
+    let mut headers = HeaderMap::new();
+    for (text, value) in written {
+        let wrong = |reason| SettingsError::Header { name: text.clone(), reason };
+        let (name, value) = (name(text)?, secret(value).ok_or_else(|| wrong("has an invalid value"))?);
+        headers.try_append(name, value).map_err(|_| wrong("is one too many"))?;
+    }
+    Ok(headers)
+}
+
+/// Parses the name of a header in the settings.
+pub(super) fn name(text: &str) -> Result<HeaderName, SettingsError> {
+    let wrong = |reason| SettingsError::Header { name: text.to_owned(), reason };
+    let name = HeaderName::try_from(text).map_err(|_| wrong("has an invalid name"))?;
+    if is_reserved(&name) { Err(wrong("is set by the client itself")) } else { Ok(name) }
 }
 
 /// Returns the credentials of a user for `Authorization` or `Proxy-Authorization`.

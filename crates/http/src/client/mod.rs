@@ -6,48 +6,44 @@
 
 mod address;
 mod connector;
+mod cookies;
 mod error;
 mod exchange;
 mod headers;
 mod limits;
 pub mod oauth;
 mod resolver;
+mod sender;
+pub mod session;
 mod settings;
 mod stream;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod tokens;
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::{AUTHORIZATION, CONTENT_LENGTH};
-use http::{HeaderMap, HeaderValue, Method, StatusCode};
-use http_body_util::Full;
+use http::{HeaderMap, Method, StatusCode};
 use tokio::time::Instant;
 
 pub use error::Error;
 pub use settings::{Authentication, Settings, SettingsError};
 
-use address::Base;
-use exchange::Exchange;
-use headers::FixedHeaders;
-use limits::Limits;
-use oauth::{Token, Tokens};
 use resolver::Lookup;
+use sender::{Call, Sender};
+use session::Sessions;
 
 /// The longest timeout of a request. Longer ones are shortened to it.
 const LONGEST: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// A client for one target, with its connections and tokens.
 pub struct Client {
-    base: Base,
-    headers: FixedHeaders,
-    tokens: Option<Tokens>,
-    limits: Limits,
-    exchange: Exchange,
-    answer_bytes: usize,
+    sender: Arc<Sender>,
+    sessions: Option<Sessions>,
 }
 
 /// A request to the target.
@@ -79,13 +75,15 @@ pub struct Answer {
 pub struct Outcome {
     /// The answer, or the reason why there is none.
     pub answer: Result<Answer, Error>,
-    /// The OAuth tokens that the request carried. They are secrets, and the answer may repeat them.
+    /// The OAuth tokens and the secrets of sessions that the request carried. The answer may repeat them.
     pub tokens: Vec<String>,
+    /// Whether there is no answer because the client got no token or no session.
+    pub is_login_missing: bool,
 }
 
 impl From<Error> for Outcome {
     fn from(error: Error) -> Self {
-        Self { answer: Err(error), tokens: Vec::new() }
+        Self { answer: Err(error), tokens: Vec::new(), is_login_missing: false }
     }
 }
 
@@ -98,22 +96,22 @@ impl Client {
         Self::with_lookup(settings, resolver::system())
     }
 
-    fn with_lookup(settings: Settings, lookup: Lookup) -> Result<Self, SettingsError> {
-        let base = Base::new(&settings.url, settings.private)?;
-        let headers = FixedHeaders::new(&settings)?;
-        let exchange = Exchange::new(&settings, lookup)?;
-        let limits = Limits::new(settings.in_flight, settings.rate);
-        let tokens = match settings.authentication {
-            Some(Authentication::OAuth(oauth)) => Some(oauth::tokens(oauth, settings.private, exchange.clone())?),
-            _ => None,
-        };
-        Ok(Self { base, headers, tokens, limits, exchange, answer_bytes: settings.answer_bytes })
+    fn with_lookup(mut settings: Settings, lookup: Lookup) -> Result<Self, SettingsError> {
+        let session = settings.session.take();
+        let sender = Arc::new(Sender::new(settings, lookup)?);
+        let sessions = session.map(|session| Sessions::new(session, &sender)).transpose()?;
+        Ok(Self { sender, sessions })
+    }
+
+    /// Keeps refresh tokens in this vault, unless the client has one. Without a vault, it uses no refresh token.
+    pub fn use_vault(&self, vault: &Arc<dyn oauth::Vault>) {
+        self.sender.login.iter().for_each(|login| login.use_vault(vault));
     }
 
     /// Sends a request and returns the answer. The timeout covers everything: the wait for a slot, the login, the
     /// request and the whole answer.
     ///
-    /// If the target refuses an OAuth token with 401, the request is sent once more with a new one. If the future is
+    /// If the target refuses an OAuth token or a session, the request is sent once more with a new one. If the future is
     /// dropped, the target may have received the request.
     ///
     /// # Errors
@@ -126,75 +124,37 @@ impl Client {
     /// Sends a request like [`send`](Self::send), for a caller that knows whether a repetition does harm. A request that
     /// is not repeatable takes only a connection that was idle very briefly.
     pub async fn call(&self, request: Request, is_repeatable: bool, timeout: Duration) -> Outcome {
-        let mut tokens = Vec::new();
-        let answer = self.send_with_login(request, is_repeatable, deadline(timeout), &mut tokens).await;
-        Outcome { answer, tokens }
+        let mut call = Call::new(is_repeatable, deadline(timeout));
+        let answer = self.answer(request, &mut call).await;
+        Outcome { answer, tokens: call.tokens, is_login_missing: call.is_login_missing }
     }
 
-    async fn send_with_login(
-        &self,
-        request: Request,
-        is_repeatable: bool,
-        deadline: Instant,
-        used_tokens: &mut Vec<String>,
-    ) -> Result<Answer, Error> {
-        let request = self.prepare(request)?;
-        let _slot = self.limits.slot(deadline).await?;
-        let Some(tokens) = &self.tokens else { return self.attempt(request, is_repeatable, deadline).await };
-        let mut attempt = |token: &Token| {
-            used_tokens.push(token.text());
-            self.attempt(authorized(request.clone(), token), is_repeatable, deadline)
-        };
-        let token = tokens.current(deadline).await?;
-        let answer = attempt(&token).await?;
-        if answer.status != StatusCode::UNAUTHORIZED {
-            return Ok(answer);
-        }
-        match tokens.replace(&token, deadline).await? {
-            Some(token) => attempt(&token).await,
-            None => Ok(answer),
+    async fn answer(&self, request: Request, call: &mut Call) -> Result<Answer, Error> {
+        let request = self.sender.prepare(request)?;
+        let _slot = self.sender.limits.slot(call.deadline).await?;
+        match &self.sessions {
+            Some(sessions) => sessions.send(&self.sender, request, call).await,
+            None => self.sender.send(request, call).await,
         }
     }
 
-    /// Connects to the target, including TLS, and requests an OAuth token if the target needs one. Sends no request to
-    /// the target.
+    /// Connects to the target, including TLS, and logs in if it needs an OAuth token or a session. Sends no other request
+    /// to the target. Skips a login that would use up a refresh token without a vault.
     ///
     /// # Errors
     /// The target or the token endpoint is unavailable, or refuses the client.
     pub async fn probe(&self, timeout: Duration) -> Result<(), Error> {
-        let deadline = deadline(timeout);
-        self.exchange.connect(self.base.root(), deadline).await?;
-        if let Some(tokens) = &self.tokens {
-            tokens.current(deadline).await?;
+        let (sender, deadline) = (&self.sender, deadline(timeout));
+        sender.exchange.connect(sender.base.root(), deadline).await?;
+        match &sender.login {
+            Some(login) if login.lacks_vault() => return Ok(()),
+            Some(login) => drop(login.tokens.current(deadline).await?),
+            None => {}
         }
-        Ok(())
-    }
-
-    fn prepare(&self, request: Request) -> Result<http::Request<Full<Bytes>>, Error> {
-        if request.method == Method::CONNECT {
-            return Err(Error::Refused("the method `CONNECT` is not supported".to_owned()));
+        match &self.sessions {
+            Some(sessions) => sessions.open(deadline).await,
+            None => Ok(()),
         }
-        let uri = self.base.join(&request.path).map_err(|reason| Error::Refused(format!("the path {reason}")))?;
-        let mut headers = self.headers.add_to(request.headers)?;
-        if request.body.is_empty() && matches!(request.method, Method::POST | Method::PUT | Method::PATCH) {
-            // hyper omits it, and some servers then answer 411.
-            headers.insert(CONTENT_LENGTH, HeaderValue::from_static("0"));
-        }
-        let mut prepared = http::Request::new(Full::new(request.body));
-        *prepared.method_mut() = request.method;
-        *prepared.uri_mut() = uri;
-        *prepared.headers_mut() = headers;
-        Ok(prepared)
-    }
-
-    async fn attempt(
-        &self,
-        request: http::Request<Full<Bytes>>,
-        is_repeatable: bool,
-        deadline: Instant,
-    ) -> Result<Answer, Error> {
-        self.limits.pace(deadline).await?;
-        self.exchange.send(request, is_repeatable, self.answer_bytes, deadline).await
     }
 }
 
@@ -207,7 +167,7 @@ impl Request {
 
 impl fmt::Debug for Client {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_struct("Client").field("target", &self.base.root()).finish_non_exhaustive()
+        formatter.debug_struct("Client").field("target", &self.sender.base.root()).finish_non_exhaustive()
     }
 }
 
@@ -227,9 +187,4 @@ impl fmt::Debug for Answer {
 
 fn deadline(timeout: Duration) -> Instant {
     Instant::now() + timeout.min(LONGEST)
-}
-
-fn authorized(mut request: http::Request<Full<Bytes>>, token: &Token) -> http::Request<Full<Bytes>> {
-    request.headers_mut().insert(AUTHORIZATION, token.authorization.clone());
-    request
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use url::Url;
 
-use super::oauth;
+use super::{oauth, session};
 
 /// The target of a client, and how to reach it.
 #[derive(Clone)]
@@ -17,6 +17,8 @@ pub struct Settings {
     pub headers: Vec<(String, String)>,
     /// The client's credentials for the target.
     pub authentication: Option<Authentication>,
+    /// The session that all requests share, if the target needs one.
+    pub session: Option<session::Settings>,
     /// The only certificate authorities to trust, as PEM. The default is those of the operating system.
     pub ca: Option<Vec<u8>>,
     /// The client's certificate chain and private key, as PEM.
@@ -92,6 +94,7 @@ impl Settings {
             url,
             headers: Vec::new(),
             authentication: None,
+            session: None,
             ca: None,
             identity: None,
             proxy: None,

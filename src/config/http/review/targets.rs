@@ -1,7 +1,7 @@
 //! Findings in targets.
 
 use crate::config::http::Http;
-use crate::config::http::target::Grant;
+use crate::config::http::login::Grant;
 
 use super::{Section, is_plain_http, rate, signatures};
 

@@ -5,9 +5,10 @@ use std::time::Duration;
 use crate::endpoint::STATUS;
 use crate::endpoint::settings::parse_duration;
 use crate::format::json;
-use crate::message::{Author, Class, Failure, Field, Kind, Limits, Message, Stage, Text, Value};
+use crate::message::{Author, Class, ErrorAnswer, Failure, Field, Kind, Limits, Message, Stage, Text, Value};
 use crate::redaction::{self, plain_body};
 use crate::route::body;
+use crate::route::engine::expression::Expression;
 use crate::route::engine::variables;
 use crate::route::notation::shorten;
 use crate::route::recovery::quotes::ANSWERED;
@@ -28,26 +29,31 @@ impl Operation {
     /// The answer reports an error. It is transient if the target asks for a later request, and a repetition does no harm.
     pub(crate) fn judge(&self, answer: Message, limits: &Limits) -> Result<Message, Failure> {
         let unpacked = redaction::read(&answer, limits, |answer| {
-            if let Some(success) = &self.success {
-                self.ask(success.program(), answer, limits)?;
-            }
-            match &self.body {
-                Body::Message(_) => self.check_by_default(answer, limits).map(|()| None),
-                Body::Soap { .. } => self.soap_reply(answer, limits).map(Some),
-                Body::GraphQl { .. } => self.graphql_reply(answer, limits).map(Some),
-            }
+            self.unpack(answer, limits).map_err(|failure| {
+                let body = body::document_or_text(answer, limits);
+                Failure { answer: Some(Box::new(ErrorAnswer::new(Some(status(answer)), body))), ..failure }
+            })
         })?;
         Ok(unpacked.unwrap_or(answer))
+    }
+
+    /// Returns the reply in an answer, unless it is the answer itself.
+    fn unpack(&self, answer: &Message, limits: &Limits) -> Result<Option<Message>, Failure> {
+        if self.rules.pause_on.contains(&status(answer)) {
+            return Err(Failure { unavailable: true, ..self.quoted(Class::Transient, "", answer, limits) });
+        }
+        let is_accepted = self.is_accepted(answer, limits)?;
+        let check_status = || if is_accepted { Ok(()) } else { self.check(answer, limits) };
+        match &self.body {
+            Body::Message(_) => check_status().map(|()| None),
+            Body::Soap { .. } => self.soap_reply(answer, check_status, limits).map(Some),
+            Body::GraphQl { .. } => self.graphql_reply(answer, check_status, limits).map(Some),
+        }
     }
 
     /// Whether a request may be repeated after its target has processed it at least in part.
     pub(super) fn transient(&self) -> Class {
         if self.is_repeatable { Class::Transient } else { Class::Permanent }
-    }
-
-    /// Checks the status, unless `success` decides.
-    pub(super) fn check_by_default(&self, answer: &Message, limits: &Limits) -> Result<(), Failure> {
-        if self.success.is_some() { Ok(()) } else { self.check(answer, limits) }
     }
 
     fn check(&self, answer: &Message, limits: &Limits) -> Result<(), Failure> {
@@ -75,12 +81,28 @@ impl Operation {
         reported(class, format!("{} {ANSWERED}{}{remark}{colon}{said}", self.target, status(answer)), "")
     }
 
-    /// Asks the route whether an answer is a success.
-    fn ask(&self, success: &Embedded, answer: &Message, limits: &Limits) -> Result<(), Failure> {
-        let document = body::read(answer, None, limits, Stage::Process);
-        let as_text =
-            |_| Value::from(&*String::from_utf8_lossy(&plain_body(answer, limits.body_bytes).unwrap_or_default()));
-        let input = members(answer, document.unwrap_or_else(as_text));
+    /// Asks `success` of the step, and then that of the target. Returns `false` if the status decides.
+    fn is_accepted(&self, answer: &Message, limits: &Limits) -> Result<bool, Failure> {
+        let ask = |success: Option<&Expression>| {
+            success.map(|success| self.ask(success.program(), answer, limits)).transpose()
+        };
+        let of_step = ask(self.success.as_deref())?;
+        if of_step == Some(Value::Bool(true)) {
+            return Ok(true);
+        }
+        // The target can explain an answer that the step refuses, but cannot accept it.
+        match (of_step, ask(self.rules.success.as_ref())?) {
+            (None, None | Some(Value::Null)) => return Ok(false),
+            (None, Some(Value::Bool(true))) => return Ok(true),
+            _ => self.check(answer, limits)?,
+        }
+        let reason = format!("`success` does not accept the answer of {} with status {}", self.target, status(answer));
+        Err(reported(Class::Permanent, reason, ""))
+    }
+
+    /// Returns the result of a `success`, or the failure that it reports.
+    fn ask(&self, success: &Embedded, answer: &Message, limits: &Limits) -> Result<Value, Failure> {
+        let input = members(answer, body::document_or_text(answer, limits));
         let judged = success.only(&input.into_iter().collect(), &Variables::default(), limits).and_then(|only| {
             only.map_err(|count| success.failure(&format!("`success` must return one value, not {count}")))
         });
@@ -94,9 +116,6 @@ impl Operation {
             Value::String(text) => shorten(text, LONGEST),
             other => shorten(&json::compact(other), LONGEST),
         };
-        if judged == Value::Bool(true) {
-            return Ok(());
-        }
         if let Some(reason) = member("fail") {
             let reason = said(&reason);
             return Err(reported(Class::Permanent, format!("{} reports: {reason}", self.target), &reason));
@@ -108,9 +127,7 @@ impl Operation {
             let retry_after = text(&delay).and_then(|delay| parse_duration(&delay).or_else(|| seconds(&delay)));
             return Err(Failure { retry_after, ..reported(Class::Transient, reason, "") });
         }
-        self.check(answer, limits)?;
-        let reason = format!("`success` does not accept the answer of {} with status {}", self.target, status(answer));
-        Err(reported(Class::Permanent, reason, ""))
+        Ok(judged)
     }
 }
 

@@ -11,12 +11,17 @@ use super::answer::{LONGEST, invalid, reported, status, with_body};
 
 impl Operation {
     /// Takes `data` out of an answer.
-    pub(super) fn graphql_reply(&self, answer: &Message, limits: &Limits) -> Result<Message, Failure> {
+    pub(super) fn graphql_reply(
+        &self,
+        answer: &Message,
+        check_status: impl Fn() -> Result<(), Failure>,
+        limits: &Limits,
+    ) -> Result<Message, Failure> {
         let document = body::read(answer, None, limits, Stage::Process);
         let errors = document.as_ref().ok().and_then(errors);
         // Many servers refuse invalid variables with the status 400 or 422.
         if errors.is_none() || !matches!(status(answer), 400 | 422) {
-            self.check_by_default(answer, limits)?;
+            check_status()?;
         }
         if let Some(errors) = errors {
             let reason = format!("{GRAPHQL_ERRORS}: {}", shorten(&json::compact(errors), LONGEST));

@@ -1,5 +1,10 @@
 //! The parts of a message's envelope from which an operation computes its URL and its headers.
 
+use std::sync::Arc;
+
+use crate::route::engine::expression::Expression;
+use crate::transform::Embedded;
+
 use super::{Body, Operation, Segment};
 
 impl Operation {
@@ -14,16 +19,18 @@ impl Operation {
     }
 
     fn members(&self, variable: &str) -> impl Iterator<Item = &str> {
+        let reads_variables = self.programs().any(|program| program.step_variables().next().is_some());
+        let assignments = self.assignments.iter().filter(move |_| reads_variables);
+        self.programs().chain(assignments).flat_map(move |program| program.members(variable)).flatten()
+    }
+
+    fn programs(&self) -> impl Iterator<Item = &Arc<Embedded>> {
         let in_path = self.path.iter().filter_map(|segment| match segment {
-            Segment::Value(_, value) => Some(value),
+            Segment::Value(_, value) | Segment::Url(value) => Some(value),
             Segment::Fixed(_) => None,
         });
         let others = self.query.iter().chain(&self.headers).map(|(_, value)| value);
         let in_envelope = if let Body::Soap { headers, .. } = &self.body { &headers[..] } else { &[] };
-        in_path
-            .chain(others)
-            .chain(in_envelope.iter().map(|header| &header.value))
-            .flat_map(move |value| value.program().members(variable))
-            .flatten()
+        in_path.chain(others).chain(in_envelope.iter().map(|header| &header.value)).map(Expression::program)
     }
 }

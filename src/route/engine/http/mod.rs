@@ -20,6 +20,7 @@ use std::sync::Arc;
 use crate::endpoint::settings::{BodyForm, Method};
 use crate::format::soap::Version;
 use crate::message::Text;
+use crate::transform::Embedded;
 
 use super::expression::Expression;
 
@@ -45,11 +46,23 @@ pub struct Operation {
     pub(crate) styles: Styles,
     /// Decides whether an answer is a success.
     pub(crate) success: Option<Arc<Expression>>,
+    pub(crate) rules: Arc<TargetRules>,
+    /// The expressions from which the variables in the URL or in the headers can have their values.
+    pub(crate) assignments: Vec<Arc<Embedded>>,
     /// Finds the next page of a list.
     pub(crate) next_page: Option<Expression>,
     /// The header with the unique id of the request.
     pub(crate) id_header: Option<Text>,
     pub(crate) is_repeatable: bool,
+}
+
+/// The rules of a target for all its answers.
+#[derive(Debug, Default)]
+pub(crate) struct TargetRules {
+    /// Decides whether an answer is a success, or leaves that to the status.
+    pub(crate) success: Option<Expression>,
+    /// The statuses after which messages wait for the target.
+    pub(crate) pause_on: Vec<u16>,
 }
 
 /// A piece of a path.
@@ -59,6 +72,8 @@ pub(crate) enum Segment {
     Fixed(String),
     /// A value of the message.
     Value(String, Expression),
+    /// A whole URL from the message, which must be below that of the target.
+    Url(Expression),
 }
 
 /// The body of a request.

@@ -26,6 +26,13 @@ impl Operation {
             match part {
                 Segment::Fixed(text) => path.push_str(text),
                 Segment::Value(name, value) => path.push_str(&segment(name, &value.one(run)?)?),
+                Segment::Url(url) => match url.one(run)? {
+                    Value::String(url) => path.push_str(url.as_str().split('#').next().unwrap_or_default()),
+                    other => {
+                        let reason = format!("`url_from` must return a URL, not {}", other.type_name());
+                        return Err(url.program().failure(&reason));
+                    }
+                },
             }
         }
         let query = self.query(run)?;
@@ -45,7 +52,8 @@ impl Operation {
             operation: self.name.clone(),
             method: Text::borrowed(self.method.name()),
             path: Text::from(path),
-            is_link: false,
+            is_link: matches!(self.path.as_slice(), [Segment::Url(_)]),
+            pause_on: self.rules.pause_on.clone(),
             headers,
             id_header: self.id_header.clone(),
             is_repeatable: self.is_repeatable,

@@ -46,12 +46,17 @@ pub(super) fn envelope(headers: &str, request: &Message, version: Version, limit
 
 impl Operation {
     /// Takes the document out of the envelope of an answer.
-    pub(super) fn soap_reply(&self, answer: &Message, limits: &Limits) -> Result<Message, Failure> {
+    pub(super) fn soap_reply(
+        &self,
+        answer: &Message,
+        check_status: impl Fn() -> Result<(), Failure>,
+        limits: &Limits,
+    ) -> Result<Message, Failure> {
         let content = content(answer, limits);
         // A fault has the status 500. In SOAP 1.2, a fault of the sender has 400.
         if !matches!((&content, status(answer)), (Ok(Body::Fault(_)), 400 | 500)) {
             let with_fault = |failure| Failure { fault: content.as_ref().ok().and_then(fault), ..failure };
-            self.check_by_default(answer, limits).map_err(with_fault)?;
+            check_status().map_err(with_fault)?;
         }
         match content.map_err(|failure| invalid(failure, answer))? {
             Body::Document(document) => Ok(with_body(answer, document.text, "text/xml")),

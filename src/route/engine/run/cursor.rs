@@ -29,7 +29,8 @@ impl Run<'_> {
     /// Returns the digest of the replies, the current body and the cursor, if the route has one.
     pub(super) fn content_digest(&self) -> Option<String> {
         let fetched = self.fetched.as_ref()?;
-        let cursor = self.variables[STATE].as_ref().map(json::compact).unwrap_or_default();
+        let mut cursor = self.variables[STATE].as_ref().map(json::compact).unwrap_or_default();
+        cursor.extend(self.further_states.as_deref());
         Some(digest_of([fetched.as_bytes(), &self.readable().body[..], cursor.as_bytes()]))
     }
 

@@ -98,7 +98,10 @@ impl<'a> Run<'a> {
             parts: None,
             whole: self.whole.clone(),
             waited: self.waited.clone(),
-            conversation: None,
+            step_variables: self.step_variables.clone(),
+            states: None,
+            further_states: self.further_states.clone(),
+            rejection: None,
             fetched: self.fetched.clone(),
             later: Vec::new(),
             written: self.written.clone(),
@@ -112,6 +115,8 @@ impl<'a> Run<'a> {
         self.message = fork.message;
         self.document = fork.document;
         self.variables = fork.variables;
+        self.step_variables = fork.step_variables;
+        self.rejection = fork.rejection;
         self.reply_headers = fork.reply_headers;
         self.step = fork.step;
         self.whole = fork.whole;

@@ -45,10 +45,12 @@ impl<'a> Run<'a> {
         self.progress.keep(self.asked(request), answer, self.limits().body_bytes);
     }
 
-    /// Returns the key of a kept reply. It includes `$state`, because a changed state can change the request.
+    /// Returns the key of a kept reply. It includes the loaded states, because a changed state can change the request.
     fn asked(&self, request: &Text) -> Text {
+        let request =
+            self.further_states.as_ref().map_or_else(|| request.clone(), |states| format!("{request} {states}").into());
         match &self.variables[STATE] {
-            None | Some(Value::Null) => request.clone(),
+            None | Some(Value::Null) => request,
             Some(state) => Text::from(format!("{request} {}", digest(json::compact(state).as_bytes()))),
         }
     }

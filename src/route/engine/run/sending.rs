@@ -113,7 +113,11 @@ impl Outgoing {
 impl Run<'_> {
     /// Sends the message in its current form after the last step.
     pub fn send(&mut self, to: BrokerAddress) {
-        let mut message = self.message.clone();
+        self.send_message(to, self.message.clone());
+    }
+
+    /// Sends another message after the last step.
+    pub(crate) fn send_message(&mut self, to: BrokerAddress, mut message: Message) {
         restore_claims(self.original(), &to, &mut message);
         self.identify_by_content(&mut message);
         self.push(Outgoing::Broker(to, message));

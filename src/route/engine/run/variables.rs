@@ -1,12 +1,13 @@
 //! The global variables of mappings and expressions for the current message.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
-use crate::endpoint::store::Name;
-use crate::message::{Failure, Headers, Kind, Value};
+use crate::contract::Contract;
+use crate::message::{Failure, Headers, Stage, Text, Value};
+use crate::route::body;
 use crate::route::engine::variables;
 use crate::route::identity::caller;
-use crate::route::state::conversation::{Conversation, Save};
 use crate::transform::{Embedded, Uses, Variables};
 
 use super::Run;
@@ -51,24 +52,28 @@ impl Run<'_> {
         Ok(variables)
     }
 
-    /// Loads the state of a conversation as `$state`.
-    pub(crate) async fn load_conversation(&mut self, name: Name) -> Result<(), Failure> {
-        let message_id = self.message.properties.message_id.as_deref().unwrap_or_default();
-        let (ports, original) = (self.ports, self.original());
-        let conversation = Conversation::load(ports, name, self.route(), message_id, original, self.limits()).await?;
-        self.variables[STATE] = Some(conversation.seen().clone());
-        self.conversation = Some(Box::new(conversation));
-        Ok(())
+    /// Adds the variables of steps that a program reads.
+    pub(crate) fn bind<'v>(&self, program: &Embedded, variables: &'v Variables) -> Cow<'v, [Value]> {
+        program.bind(variables, |name| self.step_variables.get(name).cloned().unwrap_or_default())
     }
 
-    /// Saves a new value of the loaded state after the last step. Fails if nothing was loaded, because the `load` is in
-    /// a branch that did not run.
-    pub(crate) fn save_conversation(&mut self, save: Save) -> Result<(), Failure> {
-        let Some(conversation) = &mut self.conversation else {
-            return Err(Failure::permanent(Kind::State, "nothing to save: no state was loaded for this message"));
+    /// Sets a variable for the later steps.
+    pub(crate) fn set_variable(&mut self, name: &Text, value: Value) {
+        self.step_variables.insert(name.clone(), value);
+    }
+
+    /// Validates a value that is no body, if it has a contract. `subject` names the value in the failure.
+    pub(crate) fn validate(
+        &self,
+        value: &Value,
+        contract: Option<&Contract>,
+        subject: impl FnOnce() -> String,
+    ) -> Result<(), Failure> {
+        let Some(Err(violations)) = contract.map(|contract| contract.validate(value, self.limits())) else {
+            return Ok(());
         };
-        conversation.set(save);
-        Ok(())
+        let failure = body::failure(violations, Stage::Process);
+        Err(Failure { reason: format!("{}: {}", subject(), failure.reason), ..failure })
     }
 
     /// Sets `$reply_headers` to the headers of a participant's reply.

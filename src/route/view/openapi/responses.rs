@@ -27,6 +27,9 @@ const PROBLEMS: [(u16, &str, &str); 11] = [
     (504, "gateway_timeout", "There was no reply in time. The request may have been processed."),
 ];
 
+/// The response of a route that rejects requests. It stands for all other statuses from 400 to 499.
+const REJECTED: (u16, &str, &str) = (499, "rejected", "The request was rejected.");
+
 /// The responses that several operations share.
 #[derive(Debug, Default)]
 pub(super) struct Responses {
@@ -38,7 +41,9 @@ impl Responses {
     /// Returns the responses of a route by status.
     pub(super) fn of(&mut self, plan: &Plan, door: &Door, schemas: &mut Schemas) -> Value {
         let mut responses = Map::new();
-        let mut add = |status: u16, response: Value| drop(responses.insert(status.to_string(), response));
+        let mut add = |status: u16, response: Value| {
+            responses.insert(if status == REJECTED.0 { "4XX".to_owned() } else { status.to_string() }, response);
+        };
         match (plan.reply(), &door.response) {
             (Some(contract), _) => {
                 let contracts: Vec<_> = contract.into_iter().collect();
@@ -49,7 +54,8 @@ impl Responses {
             (None, None) => add(202, self.shared(ACCEPTED, accepted)),
         }
         let problems = PROBLEMS.into_iter().filter(|(status, ..)| is_possible(*status, plan, door));
-        for (status, name, description) in problems {
+        let rejects = plan.all_steps().iter().any(|placed| placed.step.rejects());
+        for (status, name, description) in problems.chain(rejects.then_some(REJECTED)) {
             let response = match plan.error_form() {
                 // The bus refuses these requests before they reach the route.
                 Some(form) if !matches!(status, 401 | 403 | 429) => {

@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value as Json, json};
 
-use crate::contract::subschemas::{MANY, NAMED, ONE};
 use crate::contract::{Contract, Format, Outline};
 use crate::format::json::compact;
 use crate::message::Value;
@@ -17,22 +16,6 @@ use super::Names;
 
 /// The name of the schema of problem documents.
 pub(super) const PROBLEM: &str = "problem";
-
-/// Keywords that name schemas, and notes for their authors. The document does not need these names, because references
-/// lead to components.
-const OMITTED: [&str; 11] = [
-    "$anchor",
-    "$comment",
-    "$defs",
-    "$dynamicAnchor",
-    "$id",
-    "$recursiveAnchor",
-    "$schema",
-    "$vocabulary",
-    "definitions",
-    "discriminator",
-    "id",
-];
 
 /// The schemas that the operations use.
 pub(super) struct Schemas {
@@ -101,19 +84,19 @@ impl Schemas {
     /// Returns a reference to the schema of a JSON contract.
     fn schema(&mut self, contract: &Contract) -> Json {
         let Some(outline) = contract.outline() else { return true.into() };
-        let reference = self.component(outline, contract.reference().to_owned());
-        while let Some(Open { name, place, outline }) = self.open.pop() {
-            let schema = self.convert(&outline, &place, false);
-            self.components.insert(name, schema);
-        }
-        reference
-    }
-
-    /// Returns a reference to the component of a schema. Boolean schemas need no component.
-    fn component(&mut self, outline: Outline, place: String) -> Json {
         if let Value::Bool(schema) = outline.schema() {
             return (*schema).into();
         }
+        let reference = self.component(outline, contract.reference().to_owned());
+        while let Some(Open { name, place, outline }) = self.open.pop() {
+            let schema = outline.portable(&mut |target, to| self.component(target, place_of(&place, to)));
+            self.components.insert(name, to_json(&schema));
+        }
+        json!({ "$ref": reference })
+    }
+
+    /// Returns a reference to the component of a schema.
+    fn component(&mut self, outline: Outline, place: String) -> String {
         let known = self.known.iter().find(|(known, _)| *known == outline).map(|(_, name)| name.clone());
         let name = known.unwrap_or_else(|| {
             let is_shown = |part: &&str| !["", "$defs", "definitions", "properties"].contains(part);
@@ -122,82 +105,8 @@ impl Schemas {
             self.open.push(Open { name: name.clone(), place, outline });
             name
         });
-        json!({ "$ref": format!("#/components/schemas/{name}") })
+        format!("#/components/schemas/{name}")
     }
-
-    /// Converts a schema to draft 2020-12, with references to components. `has_own_base` is set below an `$id` inside a
-    /// file. References there are omitted, because they are not relative to the file.
-    fn convert(&mut self, outline: &Outline, place: &str, has_own_base: bool) -> Json {
-        let Value::Object(members) = outline.schema() else { return to_json(outline.schema()) };
-        let has_own_base = has_own_base || (outline.has_own_base() && !is_anchor(outline.schema()));
-        let is_reference_only = outline.ignores_beside_references() && members.get("$ref").is_some();
-        let (mut schema, mut references) = (Map::new(), Vec::new());
-        for (key, value) in members.iter() {
-            match key.as_str() {
-                "$ref" | "$dynamicRef" | "$recursiveRef" => {
-                    let reference = value.as_str().filter(|_| !has_own_base);
-                    let target = reference.and_then(|reference| Some((outline.refers(reference)?, reference)));
-                    references.extend(target.map(|(target, to)| self.component(target, place_of(place, to))));
-                }
-                key if OMITTED.contains(&key) || (is_reference_only && key != "description") => {}
-                key => {
-                    let mut part = |value: &Value| self.convert(&outline.part(value), place, has_own_base);
-                    let value = match value {
-                        Value::Array(items) if MANY.contains(&key) => items.iter().map(part).collect(),
-                        Value::Object(named) if NAMED.contains(&key) => {
-                            named.iter().map(|(name, value)| (name.as_str(), part(value))).collect()
-                        }
-                        value if ONE.contains(&key) => part(value),
-                        value => to_json(value),
-                    };
-                    schema.insert(key.to_owned(), value);
-                }
-            }
-        }
-        for reference in references {
-            match reference {
-                Json::Object(reference) if !schema.contains_key("$ref") => schema.extend(reference),
-                other => {
-                    if let Json::Array(all) = schema.entry("allOf").or_insert_with(|| json!([])) {
-                        all.push(other);
-                    }
-                }
-            }
-        }
-        modernize(&mut schema);
-        schema.into()
-    }
-}
-
-/// Replaces keywords of older drafts.
-fn modernize(schema: &mut Map<String, Json>) {
-    let rest = schema.remove("additionalItems");
-    if let Some(Json::Array(_)) = schema.get("items") {
-        let items = schema.remove("items");
-        schema.extend(items.map(|items| ("prefixItems".to_owned(), items)));
-        schema.extend(rest.map(|rest| ("items".to_owned(), rest)));
-    }
-    if let Some(Json::Object(dependencies)) = schema.remove("dependencies") {
-        for (name, needed) in dependencies {
-            let keyword = if needed.is_array() { "dependentRequired" } else { "dependentSchemas" };
-            if let Json::Object(all) = schema.entry(keyword).or_insert_with(|| json!({})) {
-                all.insert(name, needed);
-            }
-        }
-    }
-    for (exclusive, bound) in [("exclusiveMinimum", "minimum"), ("exclusiveMaximum", "maximum")] {
-        if let Some(&Json::Bool(is_exclusive)) = schema.get(exclusive) {
-            schema.remove(exclusive);
-            let value = if is_exclusive { schema.remove(bound) } else { None };
-            schema.extend(value.map(|value| (exclusive.to_owned(), value)));
-        }
-    }
-}
-
-/// Whether the `$id` of a schema is only an anchor, as in older drafts.
-fn is_anchor(schema: &Value) -> bool {
-    let id = schema.get("$id").or_else(|| schema.get("id"));
-    id.and_then(Value::as_str).is_some_and(|id| id.starts_with('#'))
 }
 
 /// Returns the place that a reference in a schema refers to, for the name of its component.

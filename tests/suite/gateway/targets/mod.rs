@@ -2,8 +2,10 @@
 
 mod answers;
 mod connections;
+mod errors;
 mod graphql;
 mod lists;
+mod logins;
 mod requests;
 mod secrets;
 mod setup;

@@ -6,6 +6,7 @@
 mod analysis;
 mod builtins;
 mod compile;
+mod definitions;
 mod eval;
 mod node;
 mod origin;
@@ -17,15 +18,18 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
+use jaq_core::load::parse::Term;
+
 use crate::contract::{Contract, Registry};
-use crate::diagnostic::codes;
+use crate::diagnostic::{SourceFile, codes};
 use crate::message::{Limits, Text, Value};
 
 use builtins::format;
 use compile::lower;
 use eval::{env, ops, run, stop};
 
-pub(super) use analysis::{Finding, Shape, Target, misfits};
+pub(super) use analysis::{Context, Finding, Shape, Target, misfits};
+pub use definitions::Definitions;
 pub use origin::Origin;
 
 /// Named lookup tables, for `table("name")`.
@@ -49,8 +53,12 @@ struct Code {
     reads_input: bool,
     globals: Vec<GlobalRead>,
     keys: Vec<Keys>,
-    /// The contracts of `fromxml` and `toxml`.
+    /// The contracts of `fromxml`, `toxml` and `schema`.
     contracts: Vec<Arc<Contract>>,
+    /// The included files.
+    files: Vec<SourceFile>,
+    /// The parts of `$values` that are read.
+    values: Vec<Value>,
 }
 
 /// A place in the source that reads a global variable.
@@ -78,6 +86,8 @@ impl Default for Code {
             globals: Vec::new(),
             keys: Vec::new(),
             contracts: Vec::new(),
+            files: Vec::new(),
+            values: Vec::new(),
         }
     }
 }
@@ -109,33 +119,31 @@ pub struct RunError {
 impl Program {
     /// Compiles a source. `variables` are the global variables that a run will bind, without `$`, in order.
     pub fn compile(source: &str, variables: &[&str], tables: &Tables) -> Result<Self, Vec<CompileError>> {
-        Self::compile_with(source, variables, tables, None)
+        Self::compile_with(source, variables, tables, None, None)
     }
 
-    /// Compiles a source that can name contracts.
+    /// Compiles a source that can name the contracts and the definitions of a project.
     pub(super) fn compile_with(
         source: &str,
         variables: &[&str],
         tables: &Tables,
         contracts: Option<&Registry>,
+        definitions: Option<&Definitions>,
     ) -> Result<Self, Vec<CompileError>> {
-        let failed = |message: String| {
-            vec![CompileError { code: codes::MAPPING_SYNTAX, span: 0..source.len(), message, hint: None }]
-        };
-        if source.len() > MAX_SOURCE {
-            return Err(failed(format!("the program is larger than {MAX_SOURCE} bytes")));
-        }
-        // The parser recurses into nested expressions, so it runs on a thread with a large stack.
-        std::thread::scope(|scope| {
-            let compile = || {
-                let tables = lower::shared(tables);
-                syntax::parse(source, |term| lower::Lower::new(source, variables, &tables, contracts).program(&term))
-            };
-            let thread = std::thread::Builder::new().stack_size(syntax::STACK_BYTES).spawn_scoped(scope, compile);
-            let thread = thread.map_err(|error| failed(format!("the program cannot be compiled: {error}")))?;
-            thread.join().unwrap_or_else(|_| Err(failed("the program cannot be compiled".into())))
-        })
-        .map(|code| Self { code, source_len: source.len() })
+        let code = on_large_stack(source, || {
+            let (tables, (includes, term)) = (lower::shared(tables), syntax::program(source)?);
+            lower::Lower::new(source, variables, &tables, contracts, definitions).program(&includes, &term)
+        });
+        code.map(|code| Self { code, source_len: source.len() })
+    }
+
+    /// Returns the mistakes in a file of functions.
+    pub(super) fn check_functions(source: &str, contracts: &Registry, definitions: &Definitions) -> Vec<CompileError> {
+        let code = on_large_stack(source, || {
+            let (tables, term) = (lower::SharedTables::new(), Term::Def(syntax::definitions(source)?, Term::Id.into()));
+            lower::Lower::new(source, &[], &tables, Some(contracts), Some(definitions)).program(&[], &term)
+        });
+        code.err().unwrap_or_default()
     }
 
     /// Runs the program and returns all outputs. `variables` are the values in the order of `compile`.
@@ -213,6 +221,16 @@ impl Program {
         &self.code.contracts
     }
 
+    /// Returns the included files.
+    pub(super) fn files(&self) -> &[SourceFile] {
+        &self.code.files
+    }
+
+    /// Returns the parts of `$values` that the program reads.
+    pub(super) fn values(&self) -> &[Value] {
+        &self.code.values
+    }
+
     /// Returns whether the program reads its input. A constant does not.
     pub fn reads_input(&self) -> bool {
         self.code.reads_input
@@ -227,4 +245,22 @@ impl Program {
     pub(super) fn members(&self, variable: usize) -> impl Iterator<Item = Option<&str>> {
         self.code.globals.iter().filter(move |read| read.variable == variable).map(|read| read.member.as_deref())
     }
+}
+
+/// Compiles a source on a thread with a large stack, because the parser recurses into nested expressions.
+fn on_large_stack(
+    source: &str,
+    compile: impl FnOnce() -> Result<Code, Vec<CompileError>> + Send,
+) -> Result<Code, Vec<CompileError>> {
+    let failed = |message: String| {
+        vec![CompileError { code: codes::MAPPING_SYNTAX, span: 0..source.len(), message, hint: None }]
+    };
+    if source.len() > MAX_SOURCE {
+        return Err(failed(format!("the program is larger than {MAX_SOURCE} bytes")));
+    }
+    std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().stack_size(syntax::STACK_BYTES).spawn_scoped(scope, compile);
+        let thread = thread.map_err(|error| failed(format!("the program cannot be compiled: {error}")))?;
+        thread.join().unwrap_or_else(|_| Err(failed("the program cannot be compiled".into())))
+    })
 }

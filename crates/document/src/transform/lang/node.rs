@@ -156,6 +156,8 @@ pub(crate) enum Kind {
     Empty,
     Not(Box<Node>),
     Const(Value),
+    /// A value of the project. Another installation can have another one, so the analysis knows only its type.
+    Setting(Value),
     /// A bound variable, by the number of bindings in between.
     Var(usize),
     /// A variable of the run.
@@ -222,7 +224,7 @@ impl Kind {
     /// Returns whether the node has exactly one output for every input that does not fail.
     pub(crate) fn gives_one(&self, defs: &[Option<Def>]) -> bool {
         match self {
-            Self::Identity | Self::Const(_) | Self::Var(_) | Self::Global(_) => true,
+            Self::Identity | Self::Const(_) | Self::Setting(_) | Self::Var(_) | Self::Global(_) => true,
             Self::Array(_) | Self::Record(..) | Self::Format(_) | Self::Table(..) => true,
             Self::FromXml(_) | Self::ToXml(_) => true,
             Self::Recurse | Self::Empty | Self::Closure(_) | Self::Comma(_) | Self::Break(_) => false,

@@ -15,11 +15,34 @@ const MAX_TOKENS: usize = 10_000;
 /// Stack size for a tree as deep as [`MAX_TOKENS`].
 pub(crate) const STACK_BYTES: usize = 256 << 20;
 
-/// Parses a program and passes the tree to `then`, or returns all errors.
-pub(crate) fn parse<'s, T>(
-    source: &'s str,
-    then: impl FnOnce(Term<&'s str>) -> Result<T, Vec<CompileError>>,
-) -> Result<T, Vec<CompileError>> {
+/// A directive `include "name";` at the start of a program.
+pub(crate) struct Include<'s> {
+    pub(crate) name: String,
+    /// The name with its quotes, as a slice of the source.
+    pub(crate) written: &'s str,
+}
+
+/// Parses a program, or returns all errors.
+pub(crate) fn program(source: &str) -> Result<(Vec<Include<'_>>, Term<&str>), Vec<CompileError>> {
+    let tokens = tokens(source)?;
+    let (mut includes, mut rest) = (Vec::new(), tokens.as_slice());
+    while let [Token("include", _), Token(written, Tok::Str(_)), Token(";", _), after @ ..] = rest {
+        includes.push(Include { name: written.trim_matches('"').to_owned(), written });
+        rest = after;
+    }
+    refuse_directive(source, rest, "start the program with `include \"name\";` for the file `transforms/name.jq`")?;
+    let term = Parser::new(rest).parse(Parser::term).map_err(|errors| parse_errors(source, &errors))?;
+    Ok((includes, term))
+}
+
+/// Parses a file that has only definitions, or returns all errors.
+pub(crate) fn definitions(source: &str) -> Result<Vec<parse::Def<&str>>, Vec<CompileError>> {
+    let tokens = tokens(source)?;
+    refuse_directive(source, &tokens, "a file of functions has only definitions, such as `def cents: . * 100;`")?;
+    Parser::new(&tokens).parse(Parser::defs).map_err(|errors| parse_errors(source, &errors))
+}
+
+fn tokens(source: &str) -> Result<Vec<Token<&str>>, Vec<CompileError>> {
     if let Some(at) = too_deep(source) {
         let message = format!("the program nests more than {MAX_NESTING} levels of brackets");
         return Err(vec![error(source, slice(source, at), message, "name the inner part with `def` or `as $name`")]);
@@ -33,18 +56,17 @@ pub(crate) fn parse<'s, T>(
         let message = format!("the program has more than {MAX_TOKENS} tokens");
         return Err(vec![error(source, source, message, "split it into several transforms, or move data to `tables`")]);
     }
-    if let [Token(word @ ("import" | "include" | "module"), _), ..] = tokens.as_slice() {
-        let mut refused = error(source, word, format!("`{word}` is not part of the mapping language"), "");
-        refused.code = codes::MAPPING_REFUSED;
-        refused.hint = Some("a mapping is a single program: define functions with `def` at its start".into());
-        return Err(vec![refused]);
-    }
-    let term = Parser::new(&tokens).parse(Parser::term).map_err(|errors| {
-        let mut errors: Vec<_> = errors.iter().map(|found| parse_error(source, found)).collect();
-        errors.truncate(5);
-        errors
-    })?;
-    then(term)
+    Ok(tokens)
+}
+
+fn refuse_directive(source: &str, tokens: &[Token<&str>], hint: &str) -> Result<(), Vec<CompileError>> {
+    let [Token(word @ ("import" | "include" | "module"), _), ..] = tokens else { return Ok(()) };
+    let refused = error(source, word, format!("`{word}` is not allowed in this form or place"), hint);
+    Err(vec![CompileError { code: codes::MAPPING_REFUSED, ..refused }])
+}
+
+fn parse_errors(source: &str, errors: &[parse::TError<'_, &str>]) -> Vec<CompileError> {
+    errors.iter().take(5).map(|found| parse_error(source, found)).collect()
 }
 
 /// Returns the byte where brackets are nested too deeply for the lexer, which is recursive.

@@ -1,7 +1,6 @@
 //! Requests to a token endpoint. Error messages contain only its status and error code, since its texts may repeat a
 //! secret.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
@@ -16,14 +15,14 @@ use url::form_urlencoded::{Serializer, byte_serialize};
 use crate::client::error::Error;
 use crate::client::exchange::Exchange;
 use crate::client::settings::SettingsError;
+use crate::client::tokens::Token;
 use crate::client::{Answer, address, headers};
 
 use super::assertion::Key;
-use super::tokens::{Source, Token};
-use super::{Grant, Settings};
+use super::{Grant, SecretPlace, Settings};
 
 /// The time limit for a new token, independent of the requests that wait for it.
-const TIMEOUT: Duration = Duration::from_secs(10);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The size of the largest answer.
 const ANSWER_BYTES: usize = 64 << 10;
@@ -33,6 +32,13 @@ const ASSERTION_LIFE: u64 = 150;
 
 /// The longest life of a token. Longer ones are renewed nevertheless.
 const LONGEST_LIFE: u64 = 24 * 60 * 60;
+
+/// The answer of a token endpoint.
+pub(super) struct Issued {
+    pub(super) access_token: String,
+    pub(super) life: Option<Duration>,
+    pub(super) refresh_token: Option<String>,
+}
 
 /// A token endpoint, with the client's credentials for it.
 pub(super) struct Endpoint {
@@ -54,41 +60,49 @@ impl Endpoint {
         }
         let uri = url.as_str().parse().map_err(|_| wrong("is invalid"))?;
         let key = match &settings.grant {
-            Grant::ClientCredentials => None,
+            Grant::ClientCredentials | Grant::RefreshToken(_) => None,
             Grant::JwtBearer { key_pem, .. } => Some(Key::new(key_pem)?),
         };
-        Ok(Self { settings, uri, key, exchange, is_secret_in_form: AtomicBool::new(false) })
+        let is_secret_in_form = AtomicBool::new(settings.secret_place == Some(SecretPlace::Body));
+        Ok(Self { settings, uri, key, exchange, is_secret_in_form })
     }
 
-    pub(super) fn into_source(self) -> Source {
-        let endpoint = Arc::new(self);
-        Arc::new(move || {
-            let endpoint = Arc::clone(&endpoint);
-            Box::pin(async move { endpoint.token().await.map(Arc::new).map_err(|error| endpoint.named(error)) })
-        })
-    }
-
-    /// Requests a token. If the endpoint refuses the client, the secret is sent once more in the other way.
-    async fn token(&self) -> Result<Token, Error> {
+    /// Requests a token, with the current refresh token for that grant. If the endpoint refuses the client, the secret is
+    /// sent once more in the other place, unless the settings name one.
+    pub(super) async fn issue(&self, refresh_token: Option<&str>) -> Result<Issued, Error> {
         let deadline = Instant::now() + TIMEOUT;
         let is_in_form = self.is_secret_in_form.load(Ordering::Relaxed);
-        let answer = self.request(is_in_form, deadline).await?;
-        let token = self.read(&answer);
+        let answer = self.request(is_in_form, refresh_token, deadline).await?;
+        let issued = self.read(&answer);
         let is_refused = matches!(answer.status, StatusCode::BAD_REQUEST | StatusCode::UNAUTHORIZED);
-        if !is_refused || self.settings.client_secret.is_none() {
-            return token;
+        if !is_refused || self.settings.client_secret.is_none() || self.settings.secret_place.is_some() {
+            return issued;
         }
-        match self.request(!is_in_form, deadline).await.and_then(|answer| self.read(&answer)) {
-            Ok(token) => {
+        match self.request(!is_in_form, refresh_token, deadline).await.and_then(|answer| self.read(&answer)) {
+            Ok(issued) => {
                 self.is_secret_in_form.store(!is_in_form, Ordering::Relaxed);
-                Ok(token)
+                Ok(issued)
             }
-            Err(_) => token,
+            Err(_) => issued,
         }
     }
 
-    async fn request(&self, is_secret_in_form: bool, deadline: Instant) -> Result<Answer, Error> {
-        let form = self.form(is_secret_in_form).ok_or_else(|| Error::NotSent("no JWT can be signed".to_owned()))?;
+    /// Returns an access token as the value of its header.
+    pub(super) fn token(&self, issued: &Issued) -> Result<Token<HeaderValue>, Error> {
+        let is_bare = self.settings.header_name().is_ok_and(|name| name != AUTHORIZATION);
+        let value = headers::secret(&format!("{}{}", if is_bare { "" } else { "Bearer " }, issued.access_token));
+        Ok(Token::new(value.ok_or_else(|| Error::NotSent("the token is invalid".to_owned()))?, issued.life))
+    }
+
+    async fn request(
+        &self,
+        is_secret_in_form: bool,
+        refresh_token: Option<&str>,
+        deadline: Instant,
+    ) -> Result<Answer, Error> {
+        let form = self
+            .form(is_secret_in_form, refresh_token)
+            .ok_or_else(|| Error::NotSent("no JWT can be signed".to_owned()))?;
         let mut request = http::Request::new(Full::new(Bytes::from(form)));
         *request.method_mut() = Method::POST;
         *request.uri_mut() = self.uri.clone();
@@ -102,12 +116,12 @@ impl Endpoint {
                 headers::basic(&encoded(&self.settings.client_id), &encoded(secret)).map(|v| (AUTHORIZATION, v)),
             );
         }
-        // A second token does no harm.
-        let is_repeatable = true;
+        // A second access token does no harm, but a refresh token may work only once.
+        let is_repeatable = refresh_token.is_none();
         self.exchange.send(request, is_repeatable, ANSWER_BYTES, deadline).await
     }
 
-    fn form(&self, is_secret_in_form: bool) -> Option<String> {
+    fn form(&self, is_secret_in_form: bool, refresh_token: Option<&str>) -> Option<String> {
         let Settings { grant, client_id, client_secret, scope, audience, .. } = &self.settings;
         let mut form = Serializer::new(String::new());
         match grant {
@@ -118,6 +132,10 @@ impl Endpoint {
             Grant::JwtBearer { subject, issuer, .. } => {
                 form.append_pair("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer");
                 form.append_pair("assertion", &self.assertion(subject, issuer)?);
+            }
+            Grant::RefreshToken(first) => {
+                form.append_pair("grant_type", "refresh_token");
+                form.append_pair("refresh_token", refresh_token.unwrap_or(first));
             }
         }
         form.extend_pairs(scope.iter().map(|scope| ("scope", scope)));
@@ -147,7 +165,7 @@ impl Endpoint {
         self.key.as_ref()?.sign(&claims)
     }
 
-    fn read(&self, answer: &Answer) -> Result<Token, Error> {
+    fn read(&self, answer: &Answer) -> Result<Issued, Error> {
         let document: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
         let text = |name: &str| document.get(name).and_then(Value::as_str);
         if !answer.status.is_success() {
@@ -155,14 +173,15 @@ impl Endpoint {
             return Err(Error::NotSent(format!("{} ({code})", answer.status)));
         }
         let wrong = |reason: &str| Error::NotSent(reason.to_owned());
-        if text("token_type").is_some_and(|kind| !kind.eq_ignore_ascii_case("bearer")) {
+        if self.settings.header.is_none() && text("token_type").is_some_and(|kind| !kind.eq_ignore_ascii_case("bearer"))
+        {
             return Err(wrong("the token is not a bearer token"));
         }
-        let token = text("access_token").ok_or_else(|| wrong("the answer has no access token"))?;
-        let authorization = headers::secret(&format!("Bearer {token}")).ok_or_else(|| wrong("the token is invalid"))?;
+        let access_token = text("access_token").ok_or_else(|| wrong("the answer has no access token"))?.to_owned();
+        let refresh_token = text("refresh_token").filter(|token| !token.is_empty()).map(str::to_owned);
         // Some servers send the number as a string.
         let life = document.get("expires_in").and_then(|life| life.as_u64().or_else(|| life.as_str()?.parse().ok()));
-        Ok(Token::new(authorization, life.map(|life| Duration::from_secs(life.min(LONGEST_LIFE)))))
+        Ok(Issued { access_token, life: life.map(|life| Duration::from_secs(life.min(LONGEST_LIFE))), refresh_token })
     }
 
     /// Reports whether a text is an error code, such as `invalid_scope`, and not something that repeats the secret.
@@ -172,14 +191,8 @@ impl Endpoint {
         is_code && !self.settings.client_secret.as_ref().is_some_and(|secret| code.contains(secret.as_str()))
     }
 
-    /// Adds the endpoint's host to an error. The target itself has received nothing.
-    fn named(&self, error: Error) -> Error {
-        let host = self.uri.host().unwrap_or_default();
-        match error {
-            Error::NotSent(reason) | Error::Unknown(reason) => {
-                Error::NotSent(format!("no access token from {host}: {reason}"))
-            }
-            Error::Refused(reason) => Error::Refused(format!("no access token from {host}: {reason}")),
-        }
+    /// Adds the endpoint's host to an error.
+    pub(super) fn named(&self, error: Error) -> Error {
+        error.of_login(&format!("no access token from {}", self.uri.host().unwrap_or_default()))
     }
 }

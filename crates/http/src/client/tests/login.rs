@@ -22,6 +22,8 @@ fn logging_in(port: u16, grant: Grant) -> Client {
         client_id: "bus".to_owned(),
         scope: Some("a b".to_owned()),
         audience: None,
+        secret_place: None,
+        header: None,
     };
     let settings = Settings { authentication: Some(Authentication::OAuth(oauth)), ..settings(port) };
     assert!(!format!("{settings:?}").contains(SECRET));
@@ -161,6 +163,8 @@ fn refuses_unusable_keys_and_unsafe_endpoints() {
             client_secret: None,
             scope: None,
             audience: None,
+            secret_place: None,
+            header: None,
         };
         let ca = rcgen::generate_simple_self_signed(Vec::new()).unwrap().cert.pem().into_bytes();
         let authentication = Some(Authentication::OAuth(oauth));

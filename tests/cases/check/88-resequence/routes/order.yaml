@@ -4,6 +4,6 @@ from:
 accepts: shop/order
 steps:
   - call: { amqp: { routing_key: prices }, accepts: shop/order }
-  - resequence: { key: .number, number: 7, timeout: 30 days, limit: 5000, keep: 1d }
+  - resequence: { key: .number, number: 7, timeout: 30 days, limit: 5000, keep: 1w }
   - transform: order-to-erp
   - to: { amqp: { exchange: erp, routing_key: order.create } }

@@ -70,6 +70,14 @@ pub(in crate::transform) struct Target<'a> {
     pub(in crate::transform) tells_unknown: bool,
 }
 
+/// The facts about a program that its compiled form lacks.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::transform) struct Context<'a> {
+    pub(in crate::transform) source: &'a str,
+    /// The shapes of the global variables. A variable without one can be anything.
+    pub(in crate::transform) variables: &'a [Shape],
+}
+
 /// Stack size of the analysis thread, which is enough for `walk::MAX_LEVELS`.
 const STACK_BYTES: usize = 256 << 20;
 
@@ -81,14 +89,19 @@ const MAX_LACKING: usize = 64;
 impl Program {
     /// Analyzes the program for inputs of a shape, and compares the outputs with the target. Documents without optional
     /// parts are analyzed case by case.
-    pub(in crate::transform) fn follow(&self, source: &str, input: &Shape, target: Option<Target<'_>>) -> Vec<Finding> {
+    pub(in crate::transform) fn follow(
+        &self,
+        context: Context<'_>,
+        input: &Shape,
+        target: Option<Target<'_>>,
+    ) -> Vec<Finding> {
         let found = deep(|| {
-            let general = self.walk(source, input, target, None)?;
+            let general = self.walk(context, input, target, None)?;
             if general.touched.is_empty() {
                 return Some(general.findings);
             }
             // Possible mistakes that have another reason than a missing part.
-            let case = |case| self.walk(source, input, target, Some(&Arc::new(case)));
+            let case = |case| self.walk(context, input, target, Some(&Arc::new(case)));
             let unsure = case(Case::All).map(|all| all.findings).unwrap_or_default();
             let mut findings: Vec<Finding> = general.findings.into_iter().filter(|one| one.certain).collect();
             findings.extend(unsure.into_iter().filter(|one| !one.certain));
@@ -117,18 +130,18 @@ impl Program {
     }
 
     /// Narrows a shape to the documents for which the program, as a condition, holds or does not hold.
-    pub(in crate::transform) fn narrows(&self, source: &str, input: &Shape, holds: bool) -> Shape {
+    pub(in crate::transform) fn narrows(&self, context: Context<'_>, input: &Shape, holds: bool) -> Shape {
         let narrowed = deep(|| {
-            let walk = walk::Walk::new(&self.code, source, false);
+            let walk = walk::Walk::new(&self.code, context, false);
             Some(walk.narrowed(&self.code.main, &Rc::new(env::Env::Root), input, holds))
         });
         narrowed.unwrap_or_else(|| input.clone())
     }
 
     /// Returns the shape of the outputs. With `tells`, a mistake makes its value unknown, so it counts only once.
-    pub(in crate::transform) fn gives(&self, source: &str, input: &Shape, tells: bool) -> Shape {
+    pub(in crate::transform) fn gives(&self, context: Context<'_>, input: &Shape, tells: bool) -> Shape {
         let given = deep(|| {
-            let mut walk = walk::Walk::new(&self.code, source, false);
+            let mut walk = walk::Walk::new(&self.code, context, false);
             walk.tells = tells;
             let made = walk.program(input);
             walk.findings().map(|_| made)
@@ -143,19 +156,19 @@ impl Program {
 
     fn walk(
         &self,
-        source: &str,
+        context: Context<'_>,
         input: &Shape,
         target: Option<Target<'_>>,
         case: Option<&Arc<Case>>,
     ) -> Option<Walked> {
-        let mut walk = walk::Walk::new(&self.code, source, case.is_some());
+        let mut walk = walk::Walk::new(&self.code, context, case.is_some());
         let made = match case {
             Some(case) => walk.program(&input.in_case(case)),
             None => walk.program(input),
         };
         let mut findings = walk.findings()?;
         let spent = walk.spent();
-        let whole = self.code.main.span.or_else(|| Some((0, u32::try_from(source.len()).ok()?)));
+        let whole = self.code.main.span.or_else(|| Some((0, u32::try_from(context.source.len()).ok()?)));
         findings.extend(target.iter().flat_map(|target| fit::fit(&made, *target, whole, &mut walk.touched)));
         Some(Walked { findings: sorted(findings), touched: walk.touched, spent })
     }

@@ -1,6 +1,6 @@
 //! Shapes that are built from the shapes of whole documents, not by a program.
 
-use crate::message::Text;
+use crate::message::{Text, Value};
 
 use super::lazy::Lazy;
 use super::scalars::{Numbers, Texts};
@@ -15,6 +15,16 @@ impl Shape {
     /// Returns the shape of numbers.
     pub(in crate::transform) fn numbers() -> Self {
         Self { number: Some(Numbers::ANY), ..Self::default() }
+    }
+
+    /// Returns the shape of all scalars with the type of this value. Other values can be anything.
+    pub(super) fn type_of(value: &Value) -> Self {
+        match value {
+            Value::Bool(_) => Self::truth(),
+            Value::Number(_) => Self::numbers(),
+            Value::String(_) => Self::text(),
+            Value::Null | Value::Array(_) | Value::Object(_) => Self::anything(),
+        }
     }
 
     /// Returns arrays of such values, with at least one item if `filled` is true.

@@ -100,7 +100,7 @@ impl Shape {
         schema::shape(outline, 0)
     }
 
-    pub(super) fn null() -> Self {
+    pub(in crate::transform) fn null() -> Self {
         Self { null: true, ..Self::default() }
     }
 

@@ -34,7 +34,7 @@ fn holds(text: &str, input: &Value) {
     });
     for shape in [Shape::exactly(input, None), blurred(input), Shape::anything()] {
         for tells in [true, false] {
-            let mut walk = Walk::new(&program.code, text, false);
+            let mut walk = Walk::new(&program.code, super::Context { source: text, variables: &[] }, false);
             walk.tells = tells;
             let made = walk.program(&shape);
             for output in &outputs {

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use crate::transform::lang::Code;
 use crate::transform::lang::node::{Arg, Kind, Node, Span};
 
-use super::Finding;
 use super::cases::{Optional, touch};
 use super::env::{Env, up};
 use super::operators::assignment;
 use super::shape::{Field, Shape};
+use super::{Context, Finding};
 
 /// Maximum number of visits to nodes.
 const FUEL: usize = 200_000;
@@ -53,6 +53,7 @@ struct Seen {
 pub(super) struct Walk<'p> {
     pub(super) code: &'p Code,
     pub(super) source: &'p str,
+    variables: &'p [Shape],
     /// Whether a mistake produces an unknown value, so that it is reported only once.
     pub(super) tells: bool,
     fuel: usize,
@@ -70,10 +71,11 @@ pub(super) struct Walk<'p> {
 }
 
 impl<'p> Walk<'p> {
-    pub(super) fn new(code: &'p Code, source: &'p str, in_case: bool) -> Self {
+    pub(super) fn new(code: &'p Code, Context { source, variables }: Context<'p>, in_case: bool) -> Self {
         Self {
             code,
             source,
+            variables,
             tells: true,
             fuel: FUEL,
             levels: 0,
@@ -176,7 +178,8 @@ impl<'p> Walk<'p> {
                 Env::Value(shape, _) => Outs::sure(shape.weak()),
                 _ => Outs::sure(Shape::anything()),
             },
-            Kind::Global(_) => Outs::sure(Shape::anything()),
+            Kind::Setting(value) => Outs::sure(Shape::type_of(value)),
+            Kind::Global(at) => Outs::sure(self.variables.get(*at).map_or_else(Shape::anything, Shape::clone)),
             Kind::Closure(hops) => match up(env, *hops).as_ref() {
                 Env::Filter(filter, outer, _) => self.node(filter, outer, input),
                 _ => Outs::maybe(Shape::anything()),

@@ -64,6 +64,7 @@ const FORMS: &[(&str, usize)] = &[
     ("table", 1),
     ("fromxml", 1),
     ("toxml", 1),
+    ("schema", 1),
 ];
 
 impl<'s> Lower<'s> {
@@ -148,6 +149,10 @@ impl<'s> Lower<'s> {
             ("fromxml" | "toxml", [reference]) => {
                 let reference = self.term(reference);
                 return Some(self.xml(name, &reference));
+            }
+            ("schema", [reference]) => {
+                let reference = self.term(reference);
+                return Some(self.schema(name, &reference));
             }
             _ => return None,
         };

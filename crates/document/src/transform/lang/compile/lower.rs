@@ -8,12 +8,13 @@ use jaq_core::ops::Math;
 use jaq_core::path;
 
 use crate::contract::{Contract, Registry};
-use crate::diagnostic::codes;
+use crate::diagnostic::{SourceFile, codes};
 use crate::message::{Limits, Text, Value};
 use crate::transform::lang::eval::ops;
 use crate::transform::lang::eval::run::Run;
 use crate::transform::lang::node::{Def, Fold, Kind, Node, Part, Span, Step};
-use crate::transform::lang::{Code, CompileError, Tables, syntax};
+use crate::transform::lang::syntax::{self, Include};
+use crate::transform::lang::{Code, CompileError, Definitions, Tables};
 
 use super::names::Entry;
 
@@ -31,12 +32,15 @@ pub(crate) struct Lower<'s> {
     pub(crate) variables: &'s [&'s str],
     pub(crate) tables: &'s SharedTables<'s>,
     pub(crate) contracts: Option<&'s Registry>,
+    pub(crate) definitions: Option<&'s Definitions>,
     pub(crate) used_contracts: Vec<Arc<Contract>>,
+    pub(crate) used_files: Vec<SourceFile>,
+    pub(crate) used_values: Vec<Value>,
     pub(crate) names: Vec<(&'s str, Entry)>,
     pub(crate) slots: usize,
     pub(crate) defs: Vec<Option<Def>>,
     pub(crate) library: BTreeMap<(&'static str, usize), usize>,
-    errors: Vec<CompileError>,
+    pub(crate) errors: Vec<CompileError>,
     pub(crate) levels: usize,
     /// The places that read one of the variables.
     pub(crate) globals: Vec<crate::transform::lang::GlobalRead>,
@@ -55,13 +59,17 @@ impl<'s> Lower<'s> {
         variables: &'s [&'s str],
         tables: &'s SharedTables<'s>,
         contracts: Option<&'s Registry>,
+        definitions: Option<&'s Definitions>,
     ) -> Self {
         Self {
             source,
             variables,
             tables,
             contracts,
+            definitions,
             used_contracts: Vec::new(),
+            used_files: Vec::new(),
+            used_values: Vec::new(),
             names: Vec::new(),
             slots: 0,
             defs: Vec::new(),
@@ -74,7 +82,12 @@ impl<'s> Lower<'s> {
     }
 
     /// Compiles a whole program.
-    pub(crate) fn program(mut self, term: &Term<&'s str>) -> Result<Code, Vec<CompileError>> {
+    pub(crate) fn program(mut self, includes: &[Include<'s>], term: &Term<&'s str>) -> Result<Code, Vec<CompileError>> {
+        includes.iter().for_each(|include| self.include(include));
+        if !self.errors.is_empty() {
+            // Each call of a missing function would be reported, too.
+            return Err(self.errors);
+        }
         let main = self.term(term);
         if !self.errors.is_empty() {
             self.errors.sort_by_key(|error| (error.span.start, error.span.end));
@@ -89,6 +102,8 @@ impl<'s> Lower<'s> {
             globals: self.globals,
             keys: self.keys,
             contracts: self.used_contracts,
+            files: self.used_files,
+            values: self.used_values,
         })
     }
 
@@ -308,7 +323,11 @@ impl<'s> Lower<'s> {
     }
 
     pub(crate) fn path(&mut self, base: &Term<&'s str>, parts: &[(path::Part<Term<&'s str>>, path::Opt)]) -> Node {
-        let base = self.boxed(base);
+        let values = if let Term::Var(name) = base { self.values_named(name).zip(Some(self.span(name))) } else { None };
+        let base = match &values {
+            Some((_, span)) => Box::new(self.node(Kind::Identity, *span)),
+            None => self.boxed(base),
+        };
         let global = matches!(base.kind, Kind::Global(_)).then(|| self.globals.len().saturating_sub(1));
         let mut span = base.span;
         let mut steps = Vec::with_capacity(parts.len());
@@ -339,7 +358,9 @@ impl<'s> Lower<'s> {
         {
             read.member = Some(key.clone());
         }
-
+        if let Some((values, _)) = values {
+            return self.setting(values, steps, span);
+        }
         let (base, steps) = match base.kind {
             Kind::Path(inner, before) if matches!(inner.kind, Kind::Identity) && steps.iter().all(Step::fixed) => {
                 (inner, before.into_iter().chain(steps).collect())

@@ -6,3 +6,4 @@ pub(crate) mod lower;
 pub(crate) mod names;
 pub(crate) mod reads;
 pub(crate) mod refused;
+pub(crate) mod shared;

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use jaq_core::load::parse::{self, Term};
 
 use crate::diagnostic::{codes, did_you_mean};
+use crate::message::Value;
 use crate::transform::lang::eval::ops;
 use crate::transform::lang::node::{Arg, Def, Kind, Node, Pattern, Span};
 
@@ -59,15 +60,28 @@ impl<'s> Lower<'s> {
         }
     }
 
+    /// Returns the slot of a variable that the program itself binds.
+    fn slot_of(&self, name: &str) -> Option<usize> {
+        self.names.iter().rev().find_map(|(known, entry)| match entry {
+            Entry::Var(slot) if *known == name => Some(*slot),
+            _ => None,
+        })
+    }
+
+    /// Returns the values of the project if a variable stands for them.
+    pub(crate) fn values_named(&self, name: &str) -> Option<Value> {
+        let definitions = self.definitions.filter(|_| name == "$values" && self.slot_of(name).is_none())?;
+        Some(definitions.values.clone())
+    }
+
     pub(crate) fn variable(&mut self, name: &'s str) -> Node {
         let span = self.span(name);
         let bare = name.trim_start_matches('$');
-        let bound = self.names.iter().rev().find_map(|(known, entry)| match entry {
-            Entry::Var(slot) if *known == name => Some(*slot),
-            _ => None,
-        });
-        if let Some(slot) = bound {
+        if let Some(slot) = self.slot_of(name) {
             return self.node(Kind::Var(self.slots - slot - 1), span);
+        }
+        if let Some(values) = self.values_named(name) {
+            return self.setting(values, Vec::new(), span);
         }
         if let Some(at) = self.variables.iter().position(|known| *known == bare) {
             self.globals.push(crate::transform::lang::GlobalRead { variable: at, member: None });
@@ -78,8 +92,11 @@ impl<'s> Lower<'s> {
             return self.error(codes::MAPPING_REFUSED, span, message, Some(hint.into()));
         }
         let bound = self.names.iter().filter(|(_, entry)| matches!(entry, Entry::Var(_)));
-        let known: Vec<&str> =
-            bound.map(|(name, _)| name.trim_start_matches('$')).chain(self.variables.iter().copied()).collect();
+        let known: Vec<&str> = bound
+            .map(|(name, _)| name.trim_start_matches('$'))
+            .chain(self.variables.iter().copied())
+            .chain(self.definitions.map(|_| "values"))
+            .collect();
         let hint = match did_you_mean(bare, known.iter().copied()) {
             Some(similar) => Some(format!("did you mean `${similar}`?")),
             None if known.is_empty() => Some(format!("bind it first: `… as {name} | …`")),

@@ -8,7 +8,7 @@ use crate::transform::lang::node::{Arg, Def, Kind, Node, Part, Piece, Step};
 pub(crate) fn reads(node: &Node, defs: &[Option<Def>], known: &mut BTreeMap<usize, bool>) -> bool {
     let mut any = |nodes: &[&Node]| nodes.iter().any(|node| reads(node, defs, known));
     match &node.kind {
-        Kind::Empty | Kind::Const(_) | Kind::Var(_) | Kind::Global(_) | Kind::Break(_) => false,
+        Kind::Empty | Kind::Const(_) | Kind::Setting(_) | Kind::Var(_) | Kind::Global(_) | Kind::Break(_) => false,
         // A filter parameter counts where it is passed.
         Kind::Closure(_) => false,
         Kind::Identity | Kind::Recurse | Kind::Format(_) | Kind::Native(..) | Kind::Special(..) => true,

@@ -137,7 +137,9 @@ impl Run<'_> {
             Kind::Assign(..) | Kind::Update(..) | Kind::UpdateMath(..) | Kind::UpdateAlternative(..) => {
                 self.updated(node, env, input.clone(), out)
             }
-            Kind::Identity | Kind::Const(_) | Kind::Var(_) | Kind::Global(_) => out(self.one(node, env, input)?),
+            Kind::Identity | Kind::Const(_) | Kind::Setting(_) | Kind::Var(_) | Kind::Global(_) => {
+                out(self.one(node, env, input)?)
+            }
             Kind::Array(_) | Kind::Record(..) | Kind::Format(_) | Kind::Table(..) => out(self.one(node, env, input)?),
             Kind::FromXml(_) | Kind::ToXml(_) => out(self.one(node, env, input)?),
         }

@@ -68,7 +68,7 @@ impl Run<'_> {
     pub(crate) fn there<'v>(&'v self, node: &'v Node, env: &'v Env<'_>, input: &'v Value) -> Option<&'v Value> {
         match &node.kind {
             Kind::Identity => Some(input),
-            Kind::Const(value) => Some(value),
+            Kind::Const(value) | Kind::Setting(value) => Some(value),
             Kind::Var(hops) => Some(env.value(*hops)),
             Kind::Global(at) => Some(self.globals.get(*at).unwrap_or(&ops::NULL)),
             _ => None,

@@ -430,6 +430,8 @@ fn every_function_has_its_case() {
         "cbrt", "exp", "exp2", "expm1", "log", "log10", "log1p", "sin", "cos", "tan", "asin", "acos", "atan", "sinh",
         "cosh", "tanh", "asinh", "acosh", "atanh", "atan2", "hypot", "fmin", "fmax", "fmod", "copysign", "rint",
     ];
-    let missing: Vec<_> = call::functions().filter(|(name, _)| !words.contains(name) && !math.contains(name)).collect();
+    // `schema` needs the contracts of a project, so the reference has its case.
+    let is_covered = |name| words.contains(name) || math.contains(&name) || name == "schema";
+    let missing: Vec<_> = call::functions().filter(|(name, _)| !is_covered(*name)).collect();
     assert!(missing.is_empty(), "{missing:?}");
 }

@@ -1,9 +1,8 @@
-//! The token that all requests of a client share. At most one request for a new token runs at a time.
+//! The token that all requests of a client share: an access token, or the secrets of a session. At most one request for a new token runs at a time.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use http::HeaderValue;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
@@ -20,44 +19,37 @@ const RENEWAL_PAUSE: Duration = Duration::from_secs(10);
 const REPLACEMENT_PAUSE: Duration = Duration::from_secs(10);
 
 /// A function that requests a new token. It must end within a bounded time.
-pub(super) type Source = Arc<dyn Fn() -> BoxFuture<'static, Outcome> + Send + Sync>;
+pub(super) type Source<T> = Arc<dyn Fn() -> BoxFuture<'static, Outcome<T>> + Send + Sync>;
 
-type Outcome = Result<Arc<Token>, Error>;
+type Outcome<T> = Result<Arc<Token<T>>, Error>;
 
-/// An access token.
-pub(in crate::client) struct Token {
-    /// The value of the `Authorization` header.
-    pub(in crate::client) authorization: HeaderValue,
+/// A token with its life.
+pub(super) struct Token<T> {
+    pub(super) value: T,
     /// The time when a new token is requested in the background, and the time when this one expires. A token without
     /// them is used until the target refuses it.
     times: Option<(Instant, Instant)>,
 }
 
 /// The current token of a client.
-pub(in crate::client) struct Tokens {
-    source: Source,
-    state: Arc<Mutex<State>>,
+pub(super) struct Tokens<T> {
+    source: Source<T>,
+    state: Arc<Mutex<State<T>>>,
 }
 
-#[derive(Default)]
-struct State {
-    current: Option<Arc<Token>>,
+struct State<T> {
+    current: Option<Arc<Token<T>>>,
     /// The running request for a token. Its result arrives here.
-    running: Option<watch::Receiver<Option<Outcome>>>,
+    running: Option<watch::Receiver<Option<Outcome<T>>>>,
     failure: Option<(Instant, Error)>,
     replaced: Option<Instant>,
 }
 
-impl Token {
-    pub(super) fn new(authorization: HeaderValue, life: Option<Duration>) -> Self {
+impl<T> Token<T> {
+    pub(super) fn new(value: T, life: Option<Duration>) -> Self {
         let now = Instant::now();
         let times = life.and_then(|life| Some((now.checked_add(life * 4 / 5)?, now.checked_add(life)?)));
-        Self { authorization, times }
-    }
-
-    /// Returns the token without its scheme.
-    pub(in crate::client) fn text(&self) -> String {
-        String::from_utf8_lossy(self.authorization.as_bytes()).trim_start_matches("Bearer ").to_owned()
+        Self { value, times }
     }
 
     fn is_expired(&self, now: Instant) -> bool {
@@ -69,13 +61,14 @@ impl Token {
     }
 }
 
-impl Tokens {
-    pub(super) fn new(source: Source) -> Self {
-        Self { source, state: Arc::default() }
+impl<T: Send + Sync + 'static> Tokens<T> {
+    pub(super) fn new(source: Source<T>) -> Self {
+        let state = State { current: None, running: None, failure: None, replaced: None };
+        Self { source, state: Arc::new(Mutex::new(state)) }
     }
 
     /// Returns a valid token. After 80 % of its life, a new one is requested in the background.
-    pub(in crate::client) async fn current(&self, deadline: Instant) -> Outcome {
+    pub(super) async fn current(&self, deadline: Instant) -> Outcome<T> {
         let new = {
             let (mut state, now) = (self.state(), Instant::now());
             match state.current.clone() {
@@ -96,11 +89,11 @@ impl Tokens {
 
     /// Returns a token for a request whose token was refused by the target. Returns `None` if the refused token is
     /// itself a recent replacement.
-    pub(in crate::client) async fn replace(
+    pub(super) async fn replace(
         &self,
-        refused: &Arc<Token>,
+        refused: &Arc<Token<T>>,
         deadline: Instant,
-    ) -> Result<Option<Arc<Token>>, Error> {
+    ) -> Result<Option<Arc<Token<T>>>, Error> {
         {
             let mut state = self.state();
             if state.current.as_ref().is_some_and(|current| Arc::ptr_eq(current, refused)) {
@@ -115,7 +108,7 @@ impl Tokens {
     }
 
     /// Requests a new token, or joins the running request. It is independent of the requests that wait for it.
-    fn renew(&self, state: &mut State) -> watch::Receiver<Option<Outcome>> {
+    fn renew(&self, state: &mut State<T>) -> watch::Receiver<Option<Outcome<T>>> {
         if let Some(running) = state.running.as_ref().filter(|running| running.has_changed().is_ok()) {
             return running.clone();
         }
@@ -137,27 +130,27 @@ impl Tokens {
         receiver
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, State<T>> {
         lock(&self.state)
     }
 }
 
-impl State {
+impl<T> State<T> {
     fn recent_failure(&self, pause: Duration) -> Option<Error> {
         self.failure.as_ref().filter(|(at, _)| at.elapsed() < pause).map(|(_, error)| error.clone())
     }
 }
 
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+fn lock<T>(state: &Mutex<State<T>>) -> MutexGuard<'_, State<T>> {
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-async fn wait(mut new: watch::Receiver<Option<Outcome>>, deadline: Instant) -> Outcome {
+async fn wait<T>(mut new: watch::Receiver<Option<Outcome<T>>>, deadline: Instant) -> Outcome<T> {
     let outcome = match timeout_at(deadline, new.wait_for(Option::is_some)).await {
         Ok(outcome) => outcome.ok().and_then(|outcome| outcome.clone()),
-        Err(_) => return Err(Error::NotSent("no access token before the timeout".to_owned())),
+        Err(_) => return Err(Error::NotSent("no login before the timeout".to_owned())),
     };
-    outcome.unwrap_or_else(|| Err(Error::NotSent("the request for an access token was canceled".to_owned())))
+    outcome.unwrap_or_else(|| Err(Error::NotSent("the login was canceled".to_owned())))
 }
 
 #[cfg(test)]
@@ -172,17 +165,17 @@ mod tests {
     const LIFE: Duration = Duration::from_secs(100);
 
     /// Returns tokens from an endpoint that takes a second. Every other request fails if `fails` is set.
-    fn tokens(fails: bool) -> (Tokens, Arc<AtomicUsize>) {
+    fn tokens(fails: bool) -> (Tokens<usize>, Arc<AtomicUsize>) {
         let count = Arc::new(AtomicUsize::new(0));
         let requests = Arc::clone(&count);
-        let source: Source = Arc::new(move || {
+        let source: Source<usize> = Arc::new(move || {
             let number = requests.fetch_add(1, Ordering::Relaxed);
             Box::pin(async move {
                 sleep(Duration::from_secs(1)).await;
                 if fails && number.is_multiple_of(2) {
                     return Err(Error::NotSent("down".to_owned()));
                 }
-                Ok(Arc::new(Token::new(HeaderValue::from(number), Some(LIFE))))
+                Ok(Arc::new(Token::new(number, Some(LIFE))))
             })
         });
         (Tokens::new(source), count)
@@ -197,7 +190,7 @@ mod tests {
         let (tokens, count) = tokens(false);
         for expected in 1..3 {
             for outcome in join_all((0..20).map(|_| tokens.current(soon()))).await {
-                assert_eq!(outcome.ok().unwrap().authorization, HeaderValue::from(expected - 1));
+                assert_eq!(outcome.ok().unwrap().value, expected - 1);
             }
             assert_eq!(count.load(Ordering::Relaxed), expected);
             advance(LIFE).await;
