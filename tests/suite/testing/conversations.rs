@@ -149,6 +149,27 @@ fn a_call_to_a_slow_route_times_out_and_dead_letters_reach_their_route() {
 }
 
 #[test]
+fn events_of_a_stream_are_expected_like_other_sends() {
+    let push = "from: { amqp: { queue: customer } }\nsteps: [{ id: push, to: { stream: { name: chat, key: .to } } }]";
+    let cases = "\
+- name: pushed
+  turns:
+    - send: { json: { to: ada } }
+      expect: { sent: { push: { json: { to: ada }, arguments: { key: ada } } } }
+";
+    let folder = Folder::new(&[BOT[4], ("push", push)], cases);
+    let settings = "\
+store: { path: store.redb }
+http:
+  listeners: { main: {} }
+  callers: { guest: { visitor: { path: /start, secrets: ['${file:absent}'] } } }
+  streams: { chat: { path: '/chat/{key}/events', callers: [guest] } }
+";
+    std::fs::write(folder.0.path().join("trunkline.yaml"), settings).expect("is written");
+    folder.run("test", 0);
+}
+
+#[test]
 fn loops_between_routes_end() {
     let route = |from: &str, steps: &str| format!("from: {{ amqp: {{ queue: {from} }} }}\nsteps: [{steps}]\n");
     let (send, call) = ("{ to: { amqp: { routing_key: X } } }", "{ call: { amqp: { routing_key: X }, timeout: 1s } }");

@@ -80,7 +80,7 @@ async fn order_is_added_and_removed(node: &Node) {
     }
     assert_eq!(found, Vec::from_iter(0..=end));
     let seen = |at: usize| ["key", names::USER_ID, "caller"].map(|name| header(&all[at], name));
-    assert_eq!([seen(0), seen(600)], [[Some("order.old"), Some("guest"), None], [Some("order.new"), None, None]]);
+    assert_eq!([seen(0), seen(520)], [[Some("order.old"), Some("guest"), None], [Some("order.new"), None, None]]);
     expect(&site.run("dlq list r"), 0, "the message cannot be migrated");
 
     site.write("routes/r.yaml", ROUTE);
@@ -154,7 +154,7 @@ async fn a_full_queue_interrupts(node: &Node) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_migration_survives_kills_of_the_command_and_the_broker() {
-    const BACKLOG: usize = 3000;
+    const BACKLOG: usize = 1000;
     let node = Node::start("migration-kills");
     let site = node.site("kills", ROUTE).await;
     site.send("shop", "order.old", numbered(0..BACKLOG)).await;

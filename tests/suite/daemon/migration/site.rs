@@ -178,7 +178,7 @@ impl Site {
 }
 
 /// The time between two messages of a publisher.
-const PACE: Duration = Duration::from_millis(20);
+const PACE: Duration = Duration::from_millis(80);
 
 async fn publish(url: &str, (exchange, key): (&str, &str), next: &mut usize, stops: &AtomicBool) -> lapin::Result<()> {
     let connection = lapin::Connection::connect(url, lapin::ConnectionProperties::default()).await?;
