@@ -79,12 +79,18 @@ fn file_kinds() -> [(&'static str, Value, Pages); 5] {
         ("steps", schema::<SubRoute>(), of_routes),
         ("settings", schema::<Settings>(), single_page("settings.md", SETTINGS, &schema::<Settings>())),
         ("transform", schema::<Transform>(), single_page("transform.md", TRANSFORM, &schema::<Transform>())),
-        ("test", schema::<Vec<Case>>(), single_page("test.md", TEST, &schema::<Case>())),
+        ("test", schema::<Vec<Case>>(), test_page(&schema::<Case>())),
     ]
 }
 
 fn single_page(page: &'static str, introduction: &str, root: &Value) -> Pages {
     render(&Outline::new(root, vec![Section::new(page, TOP, root)]), &[(page, introduction)])
+}
+
+/// Returns the page of test files. Messages are described under `send`, although `before` is the first key with one.
+fn test_page(root: &Value) -> Pages {
+    let send = Section::new("test.md", "send", parts(root, &root["properties"]["send"])[0]);
+    render(&Outline::new(root, vec![Section::new("test.md", TOP, root), send]), &[("test.md", TEST)])
 }
 
 fn route_pages(root: &Value) -> Pages {

@@ -2,6 +2,8 @@
 
 use trunkline::config::{Environment, Settings};
 
+use crate::daemon::Start;
+
 use super::Folder;
 
 const PACKS: &str = "include: [packs/*/settings.yaml]\n";
@@ -79,6 +81,18 @@ fn wrong_includes_are_refused() {
         let found = folder.findings(&[]);
         assert!(matches!(found.as_slice(), [one] if one.starts_with(expected)), "{include}: {found:?}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_running_bus_notices_a_new_included_file() {
+    let folder = Folder::new(&format!("{PACKS}reload: {{ watch: 50ms }}\n"));
+    let bus = Start::project(folder.0.path()).embedded().ready().await;
+    folder.write("packs/a/settings.yaml", &target("crm", "url: 'https://crm.example', bearer: '${file:token}'"));
+    let refused = bus.reports("a refusal", |report| !report["reload_refused"].is_null()).await;
+    assert!(refused["reload_refused"].to_string().contains("packs/a/settings.yaml:3:48"), "{refused}");
+    folder.write("token", "secret");
+    bus.reports("a reload", |report| report["reload_refused"].is_null()).await;
+    bus.stop().await;
 }
 
 #[test]
