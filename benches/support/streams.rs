@@ -75,6 +75,7 @@ pub async fn measure(client: &Client) {
     println!("| without streams | {rate:.0} | {p99:.1} |");
     println!("| with {IDLE_STREAMS} idle streams | {rate_beside:.0} | {p99_beside:.1} |");
     println!("\n{CONVERSATIONS} conversations on two instances reach {full:.0} events per second.");
+    println!("At half of that, the median from the POST to the event is {:.1} ms.", median(millis.clone()));
     print_goals(&[
         ("memory of an idle stream, KiB", kib.expect("a round"), Goal::Below(32.0)),
         ("requests/s of other callers, with ÷ without idle streams", rate_beside / rate, Goal::AtLeast(0.9)),

@@ -88,13 +88,7 @@ const CHAT_FILES: &[(&str, &str)] = &[
     file!("examples/chat/routes/web/notices.yaml"),
     file!("examples/chat/routes/web/turn.yaml"),
     file!("examples/chat/schemas/web/message.json"),
-    file!("examples/chat/schemas/web/orders.json"),
     file!("examples/chat/schemas/web/reply.json"),
-    file!("examples/chat/transforms/web/answer.yaml"),
-    file!("examples/chat/transforms/web/apology.yaml"),
-    file!("examples/chat/transforms/web/help.yaml"),
-    file!("examples/chat/transforms/web/notice.yaml"),
-    file!("examples/chat/transforms/web/question.yaml"),
 ];
 
 #[cfg(test)]
@@ -120,6 +114,8 @@ mod tests {
         let mut found = BTreeSet::new();
         for folder in ["routes", "transforms", "schemas"] {
             walk(root, folder, &mut found);
+        }
+        for folder in ["routes", "schemas"] {
             walk(root, &format!("{}{folder}", super::CHAT), &mut found);
         }
         let held: BTreeSet<String> =

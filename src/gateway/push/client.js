@@ -31,7 +31,7 @@
 
   /** The first and the longest pause between attempts, in milliseconds. */
   const PAUSES = { first: 500, longest: 10_000 };
-  /** The time without data after which a request counts as lost. An idle stream has a comment every 15 seconds. */
+  /** The time without data after which a request counts as lost. An idle stream has a comment within 15 seconds. */
   const SILENCE = 40_000;
   /** The most entries that the log shows. */
   const ENTRIES = 500;

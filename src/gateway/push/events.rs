@@ -135,3 +135,25 @@ fn as_events(mut response: Response) -> Response {
     headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
     response
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn user_with_a_token_reads_only_their_own_key_by_default() {
+        let stream = StreamDoor { name: "chat".into(), callers: Vec::new(), allow: None };
+        let peer = Peer { address: [127, 0, 0, 1].into(), is_secure: false, certificate_names: Arc::default() };
+        for (claims, may_read) in [
+            (json!({ "iss": "login", "sub": "ada" }), true),
+            (json!({ "iss": "login", "sub": "bob" }), false),
+            (json!({ "iss": "login" }), false),
+            (json!({}), true),
+        ] {
+            let caller = Caller { name: "users".into(), roles: Vec::new(), claims, delivery_id: None };
+            assert_eq!(stream.may_read(&caller, &peer, "ada"), may_read, "{caller:?}");
+        }
+    }
+}

@@ -11,11 +11,11 @@ use crate::route::kind::stream::GAP;
 use crate::runtime::Subscription;
 use crate::telemetry::stream::ReaderMetrics;
 
-/// The pause before a client connects again after a refusal.
-pub(super) const LONG_PAUSE: Duration = Duration::from_secs(5);
-/// The pause before a client connects again after the end of its stream, and before an unavailable store is asked again.
-const SHORT_PAUSE: Duration = Duration::from_secs(1);
-/// The time without events after which the client gets a comment, and the store is read without a wake-up.
+/// The longest pause before a client connects again after a refusal.
+pub(super) const LONG_PAUSE: Duration = Duration::from_secs(10);
+/// The longest pause after the end of a stream, and before an unavailable store is asked again.
+const SHORT_PAUSE: Duration = Duration::from_secs(2);
+/// The longest time without events, after which the client gets a comment, and the store is read without a wake-up.
 const HEARTBEAT: Duration = Duration::from_secs(15);
 
 /// The events of a conversation for one client.
@@ -38,7 +38,7 @@ impl Feed {
         loop {
             let wait = match self.reader.next().await {
                 Ok(Some(item)) => return self.encode(item),
-                Ok(None) => HEARTBEAT,
+                Ok(None) => spread(HEARTBEAT),
                 // The store logs its own outages.
                 Err(_) => spread(SHORT_PAUSE),
             };
@@ -67,7 +67,7 @@ pub(super) fn retry(pause: Duration) -> Bytes {
     format!("retry: {}\n\n", spread(pause).as_millis()).into()
 }
 
-/// Lengthens a pause by up to its own length, so that clients that were cut off together do not return together.
+/// Shortens a pause by up to a half, so that the streams that were opened or closed together do not act together.
 fn spread(pause: Duration) -> Duration {
-    pause.mul_f64(1.0 + fastrand::f64())
+    pause.mul_f64(1.0 - fastrand::f64() / 2.0)
 }

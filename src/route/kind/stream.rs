@@ -8,7 +8,8 @@ use serde::Deserialize;
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{SourceFile, codes};
 use crate::format::json;
-use crate::message::{Failure, Kind, Message, Text, Value};
+use crate::message::{Failure, Kind, Message, Stage, Text, Value};
+use crate::route::body;
 use crate::route::compile::Compiler;
 use crate::route::engine::expression::Expression;
 use crate::route::engine::external::TargetOperation;
@@ -117,9 +118,13 @@ impl TargetOperation for StreamAppend {
         Ok([(Text::borrowed(Self::KEY), key), (Text::borrowed(Self::EVENT), event)].into_iter().collect())
     }
 
-    fn request(&self, run: &mut Run<'_>, _: Message) -> Result<Message, Failure> {
+    fn request(&self, run: &mut Run<'_>, message: Message) -> Result<Message, Failure> {
+        let document = match run.is_current(&message) {
+            true => run.document()?.clone(),
+            false => body::read(&message, None, run.limits(), Stage::Process)?,
+        };
         // Compact JSON is one line, so no text of a sender can end the event or forge another one.
-        let mut event = Message { body: json::compact(run.document()?).into(), ..Message::default() };
+        let mut event = Message { body: json::compact(&document).into(), ..Message::default() };
         event.properties.content_type = Some(Text::borrowed("application/json"));
         Ok(event)
     }

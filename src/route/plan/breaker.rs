@@ -28,11 +28,15 @@ impl fmt::Display for Breaker {
     }
 }
 
-/// Returns the endpoints that every message needs, from the steps that every message reaches.
+/// Returns the endpoints that every message needs, once, from the steps that every message reaches.
 pub(crate) fn needed(steps: &Sequence) -> Vec<Destination> {
     let mut needed = Vec::new();
     for placed in steps.iter() {
-        needed.extend(placed.step.needs().into_iter().filter(Destination::is_exact));
+        for endpoint in placed.step.needs() {
+            if endpoint.is_exact() && !needed.contains(&endpoint) {
+                needed.push(endpoint);
+            }
+        }
         let branches = placed.step.describe().branches;
         let within = branches.iter().flat_map(|(_, branch)| branch.all());
         if within.chain([placed]).any(|placed| placed.step.may_end()) {

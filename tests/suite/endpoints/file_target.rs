@@ -88,3 +88,12 @@ async fn missing_folder_opens_the_breaker_until_a_reload_moves_it() {
     stage.reload(&daemon, "trunkline.yaml", "").await;
     stage.until_files("outbox", 1).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn file_has_the_result_of_its_mapping() {
+    let to = r#"{ file: { folder: outbox, name: '"\(.n).json"' }, request: { map: '[.n]' } }"#;
+    let stage = Stage::with(&format!("from: {{ amqp: {{ queue: r }} }}\nsteps: [to: {to}]"), "").await;
+    let _daemon = stage.start().await;
+    stage.publish(&[r#"{"n":1}"#.to_owned()]).await;
+    assert_eq!(stage.until_files("outbox", 1).await["1.json"], "[1]");
+}

@@ -1,11 +1,11 @@
 //! The way of events from a route to a reader.
 
-use crate::broker::until;
-use crate::daemon::{Start, metric, project};
-use crate::gateway::bus::Gateway;
+use crate::broker::{soon, unique, until, variable};
+use crate::daemon::{Start, VirtualHost, metric, project};
+use crate::gateway::bus::{Gateway, address};
 
 use super::client::{Events, Visitor};
-use super::{ECHO, STAFF, Settings};
+use super::{ECHO, NOTICES, STAFF, Settings};
 
 async fn measured(bus: &Gateway, name: &str, labels: &[&str]) -> f64 {
     metric(&bus.daemon.get("/metrics").await.1, name, labels)
@@ -31,6 +31,26 @@ async fn reader_resumes_after_a_crash_without_duplicates() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn another_instance_wakes_the_reader_before_its_heartbeat() {
+    let (host, store) = (VirtualHost::new().await, format!("redis: '{}'", variable("TRUNKLINE_TEST_REDIS_URL")));
+    let settings = Settings { store: Some(&store), ..Settings::default() }.text();
+    let start = async |route| Gateway::start_at(host.url(), &[("trunkline.yaml", &settings), route]).await;
+    let (writing, reading) = (start(("routes/notices.yaml", NOTICES)).await, start(("routes/echo.yaml", ECHO)).await);
+    let key = unique("conversation");
+    let mut events = reading.events(&key, STAFF, None).await;
+    // The first events can arrive by the wake-up that follows each new connection to the broker.
+    for number in 0..5 {
+        writing.notify(&key, number).await;
+        let mut text = String::new();
+        while !text.ends_with("}\n\n") {
+            let chunk = soon("a chunk", events.response.chunk()).await.unwrap().expect("the stream is open");
+            text += str::from_utf8(&chunk).unwrap();
+        }
+        assert!(!text.lines().any(|line| line == ":"), "{text}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn events_of_one_message_keep_their_order_and_stay_one_line() {
     let route = "from: { amqp: { queue: parts } }
 steps:
@@ -43,6 +63,20 @@ steps:
     for expected in ["7", "7", "19.90", r#""\n\nevent: gap\r""#] {
         assert_eq!(events.next().await.data, expected);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_turn_ends_with_an_apology_and_a_dead_letter() {
+    let route = "from: { amqp: { queue: turns }, http: { path: /turn, callers: [guest] } }
+ordered_by: $caller.claims.sub
+steps: [to: { stream: { name: chat, key: $caller.claims.sub } }, transform: { map: '.n | keys' }]
+on_error:
+  finally: [to: { stream: { name: chat, key: $caller.claims.sub }, request: { map: '{ sorry: .n }' } }]";
+    let bus = Settings::default().start(&[("routes/turn.yaml", route)]).await;
+    let visitor = bus.visitor().await;
+    assert_eq!(visitor.post(&bus.address, "/turn", r#"{"n":1}"#).await, 202);
+    assert_eq!(bus.events(&visitor.id, &visitor.token, None).await.next().await.data, r#"{"sorry":1}"#);
+    assert_eq!(bus.next("turns.dlq").await.body, r#"{"n":1}"#);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -115,7 +149,7 @@ async fn embedded_broker_delivers_events() {
     let (_folder, path) = project(&[("echo", ECHO)]);
     std::fs::write(path.join("trunkline.yaml"), Settings::default().text()).unwrap();
     let daemon = Start::project(&path).embedded().ready().await;
-    let address = crate::gateway::bus::address(&daemon).await;
+    let address = address(&daemon).await;
     let visitor = Visitor::start(&address).await;
     let mut events = Events::open(&address, &visitor.id, &visitor.token, None).await.unwrap();
     assert_eq!(visitor.post(&address, "/chat/messages", r#"{"n":1}"#).await, 202);

@@ -3,8 +3,13 @@ from:
   amqp:
     queue: web.notices
     bindings: [{ exchange: chat, routing_key: notify.web }]
-accepts: web/orders#/$defs/notice
 steps:
-  - set: { headers: { customer: .customer } }
-  - transform: web/notice
-  - to: { stream: { name: chat, key: $headers.customer } }
+  - to:
+      stream: { name: chat, key: .customer }
+      request:
+        to: web/reply
+        map: |
+          { text,
+            links: [ .parcels[] | {
+              text: "Track with \(.carrier)",
+              url: "https://tracking.example/\(.carrier | ascii_downcase | @uri)/\(.tracking | @uri)" } ] }

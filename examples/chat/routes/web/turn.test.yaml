@@ -17,7 +17,8 @@
   participants:
     orders: { fail: timeout }
   expect:
+    outcome: dead_lettered
     sent:
       stream chat:
         - json: { id: "1", text: "4711" }
-        - json: { text: "Sorry, I cannot reach our order system right now.", buttons: [{ text: "4711" }] }
+        - json: { text: "Sorry, I cannot reach our order system.", buttons: [{ text: "4711" }] }

@@ -99,7 +99,7 @@ impl Operation {
     pub(crate) fn request(&self, run: &mut Run<'_>, mut request: Message) -> Result<Message, Failure> {
         let soap_headers =
             if let Body::Soap { headers, .. } = &self.body { header_elements(headers, run)? } else { String::new() };
-        let is_mapped = request.body.as_ptr() != run.message().body.as_ptr();
+        let is_mapped = !run.is_current(&request);
         let name_author = |failure| if is_mapped { failure } else { run.name_author(failure) };
         let content_type = match &self.body {
             Body::Message(BodyForm::Document) if self.method.has_body() => {

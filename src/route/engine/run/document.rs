@@ -144,6 +144,11 @@ impl Run<'_> {
         self.variables[PROPERTIES] = None;
     }
 
+    /// Whether a message has the current body, and not the result of a mapping for one endpoint.
+    pub(crate) fn is_current(&self, message: &Message) -> bool {
+        message.body.as_ptr() == self.message.body.as_ptr()
+    }
+
     /// Returns the message with its body.
     pub(crate) fn readable(&self) -> &Message {
         self.whole.as_deref().unwrap_or(&self.message)

@@ -81,8 +81,9 @@ impl TargetOperation for FileWrite {
         }
     }
 
-    fn request(&self, run: &mut Run<'_>, _: Message) -> Result<Message, Failure> {
+    fn request(&self, run: &mut Run<'_>, message: Message) -> Result<Message, Failure> {
         // A reader of the folder can neither follow a claim check nor see the content encoding.
-        Ok(Message { body: body::uncompressed(run.readable(), run.limits())?, ..Message::default() })
+        let message = if run.is_current(&message) { run.readable() } else { &message };
+        Ok(Message { body: body::uncompressed(message, run.limits())?, ..Message::default() })
     }
 }
