@@ -69,14 +69,14 @@ fn traced(dir: &Path, asked: &Options<'_>) -> Result<Exit, Exit> {
     for (name, value) in asked.headers {
         message.headers.insert(Text::from(name.as_str()), Field::text(value.as_str()));
     }
+    let wiring = Wiring::of_project(&project);
     if let Some(caller) = asked.caller {
-        http::enter_as(&mut message, plan.name(), caller, asked.roles, asked.claims.cloned());
+        http::enter_as(&mut message, plan.name(), caller, asked.roles, wiring.claims(caller, asked.claims.cloned()));
     }
     if plan.reply().is_some() {
         message.properties.reply_to = Some(Text::from(REPLY_TO));
     }
     let address = BrokerAddress { exchange: Text::new(), routing_key: plan.queue().clone() };
-    let wiring = Wiring::of(&project.plans);
     let endpoints = if asked.follow { Endpoints::across(plan, &wiring.reachable([plan])) } else { Endpoints::of(plan) };
     let case = Arc::new(Case {
         state: Vec::new(),

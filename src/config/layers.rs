@@ -16,6 +16,7 @@ use crate::diagnostic::{Diagnostic, SourceFile, codes};
 use super::environment::Environment;
 use super::include;
 use super::raw::Raw;
+use super::values::{self, is_value};
 
 /// The name of the virtual file with the variables.
 const ENVIRONMENT: &str = "the environment";
@@ -102,8 +103,10 @@ impl Layers {
             included.into_iter().chain([main]).map(layer).fold(Config::builder(), |all, one| all.add_source(one));
         let of_environment = EnvironmentLayer { environment: environment.clone(), places: Arc::clone(&places) };
         let root = of_files.add_source(of_environment).build().map_err(|error| {
-            // All layers always collect their values.
-            vec![Diagnostic::error(codes::SETTING_INVALID, &whole.file, 0..0, error.to_string())]
+            vec![
+                Diagnostic::error(codes::SETTING_INVALID, &whole.file, 0..0, error.to_string())
+                    .hint("correct the variable"),
+            ]
         })?;
         let places = std::mem::take(&mut *places.lock().unwrap_or_else(PoisonError::into_inner));
         Ok(Self { root: root.cache, places, unchecked: Vec::new(), whole })
@@ -209,7 +212,8 @@ impl Source for FileLayer {
     }
 }
 
-/// The variables of the environment. Their places are in a virtual file that lists their names without the values.
+/// The variables of the environment. Their places are in a virtual file that lists their names. It shows only the
+/// texts for `values`, which are no secrets.
 #[derive(Clone)]
 struct EnvironmentLayer {
     environment: Environment,
@@ -228,22 +232,34 @@ impl Source for EnvironmentLayer {
     }
 
     fn collect(&self) -> Result<Map<String, Value>, ConfigError> {
-        let names: Vec<&str> = self.environment.overrides().map(|(name, ..)| name).collect();
-        let file = SourceFile::new(ENVIRONMENT, names.join("\n"));
+        let line = |(name, path, value): (&str, Vec<String>, &str)| match is_value(&path) {
+            true => format!("{name}={value}"),
+            false => name.to_owned(),
+        };
+        let lines: Vec<String> = self.environment.overrides().map(line).collect();
+        let file = SourceFile::new(ENVIRONMENT, lines.join("\n"));
         let mut known = self.places.lock().unwrap_or_else(PoisonError::into_inner);
         let mut start = 0;
-        let value = |(name, path, value): (&str, Vec<String>, &str)| {
-            let place = Place { file: file.clone(), span: start..start + name.len() };
-            start += name.len() + 1;
+        let value = |((name, mut path, text), line): ((&str, Vec<String>, &str), &String)| {
+            let key = Place { file: file.clone(), span: start..start + name.len() };
+            let mut places = Places { key: key.clone(), value: key.clone(), is_hidden: true };
+            let mut kind = ValueKind::from(text);
+            if is_value(&path) {
+                (places.value.span, places.is_hidden) = (key.span.end + 1..start + line.len(), false);
+                kind = values::overriding(&mut path, text, &known).map_err(|wanted| {
+                    ConfigError::Message(format!("`{name}` must be {wanted}, like the value in the file"))
+                })?;
+            }
+            start += line.len() + 1;
             // The value replaces everything that the file has below this path.
             known.retain(|other, _| !other.starts_with(&path));
             for end in 1..path.len() {
-                let places = Places { key: place.clone(), value: place.clone(), is_hidden: false };
+                let places = Places { key: key.clone(), value: key.clone(), is_hidden: false };
                 known.entry(path.iter().take(end).cloned().collect()).or_insert(places);
             }
-            known.insert(path.clone(), Places { key: place.clone(), value: place, is_hidden: true });
-            (path.join("."), Value::new(Some(&format!("the environment: {name}")), value))
+            known.insert(path.clone(), places);
+            Ok((path.join("."), Value::new(Some(&format!("the environment: {name}")), kind)))
         };
-        Ok(self.environment.overrides().map(value).collect())
+        self.environment.overrides().zip(&lines).map(value).collect()
     }
 }

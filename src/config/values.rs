@@ -3,16 +3,20 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use config::ValueKind;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::ser::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::diagnostic::{Diagnostic, codes};
 use crate::format::json;
-use crate::message::{Members, Text, Value};
+use crate::message::{Members, Number, Text, Value};
 use crate::transform::Cell;
 
-use super::layers::Layers;
+use super::layers::{Layers, Places};
+
+/// The name of the section.
+const SECTION: &str = "values";
 
 /// The members of `$values`.
 #[derive(Clone, Debug, Default)]
@@ -21,7 +25,38 @@ pub struct Values(pub(super) Members);
 impl Values {
     /// Restores the digits of numbers from their files, and reports references to secrets.
     pub(super) fn restore(&mut self, layers: &Layers, wrong: &mut Vec<Diagnostic>) {
-        self.0 = restored_members(&self.0, &mut vec!["values".to_owned()], layers, wrong);
+        self.0 = restored_members(&self.0, &mut vec![SECTION.to_owned()], layers, wrong);
+    }
+}
+
+/// Whether the path of a setting leads into the section.
+pub(super) fn is_value(path: &[String]) -> bool {
+    matches!(path, [section, _, ..] if section == SECTION)
+}
+
+/// Converts the text of an environment variable to the type that its value has in the files. The path gets the capitals
+/// that it has there.
+///
+/// # Errors
+/// The type that the text lacks.
+pub(super) fn overriding(
+    path: &mut Vec<String>,
+    text: &str,
+    known: &BTreeMap<Vec<String>, Places>,
+) -> Result<ValueKind, &'static str> {
+    let is_same = |other: &[String]| other.iter().map(|key| key.to_ascii_lowercase()).eq(path.iter().cloned());
+    let found = known.get_key_value(path).or_else(|| known.iter().find(|(other, _)| is_same(other)));
+    let Some((written_path, Places { value: place, .. })) = found else { return Ok(text.into()) };
+    path.clone_from(written_path);
+    let written = place.file.text.get(place.span.clone()).unwrap_or_default().trim();
+    if written.to_ascii_lowercase().parse::<bool>().is_ok() {
+        return text.to_ascii_lowercase().parse().map(ValueKind::Boolean).map_err(|_| "`true` or `false`");
+    }
+    match (Number::parse(written), Number::parse(text)) {
+        (None, _) => Ok(text.into()),
+        // The digits are restored from the place of the value.
+        (Some(_), Some(_)) => Ok(ValueKind::I64(0)),
+        (Some(_), None) => Err("a number"),
     }
 }
 

@@ -18,6 +18,7 @@ use super::diff::{self, Difference};
 use super::endpoints::{Endpoints, Role};
 use super::http;
 use super::message::{Body, Form, Template};
+use super::participants::Sent;
 use super::simulator::Observed;
 use super::text_headers::normalize;
 
@@ -199,7 +200,7 @@ impl Judge<'_> {
             }
         }
         if let Some(sent) = &expect.sent {
-            self.sent(&sent.value, &sent.span, &observed.seen.taken, endpoints);
+            self.sent(&sent.value, &sent.span, observed.seen.sent().collect(), endpoints);
         }
     }
 
@@ -207,25 +208,29 @@ impl Judge<'_> {
         &mut self,
         expected: &[(Role, Spanned<Vec<Template>>)],
         span: &Range<usize>,
-        taken: &[(Address, Message)],
+        mut left: Vec<Sent<'_>>,
         endpoints: &Endpoints,
     ) {
-        let mut left: Vec<&(Address, Message)> = taken.iter().collect();
         for (role, templates) in expected {
             let what = format!("expect.sent.{}", role.name);
-            let (own, others): (Vec<_>, Vec<_>) = left.into_iter().partition(|(to, _)| role.takes(to, None, None));
+            // A step stands for its endpoints, except for the messages that another name matches exactly.
+            let is_own = |(to, _, step): &Sent<'_>| {
+                let is_exact = |role: &Role| role.takes(to, *step, None);
+                is_exact(role) || role.takes(to, None, None) && !expected.iter().any(|(other, _)| is_exact(other))
+            };
+            let (own, others): (Vec<_>, Vec<_>) = left.into_iter().partition(is_own);
             left = others;
             if own.len() != templates.value.len() {
                 let (expected, found) = (count(templates.value.len()), count(own.len()));
                 self.differs(&what, &templates.span, &expected, Some(&found), None);
             }
-            for (template, (to, message)) in templates.value.iter().zip(own) {
+            for (template, (to, message, _)) in templates.value.iter().zip(own) {
                 self.request(&what, template, to);
                 self.message(&what, template, message);
             }
         }
-        for (to, message) in left {
-            let name = endpoints.at(to, None).map(|role| role.name.clone()).unwrap_or_default();
+        for (to, message, step) in left {
+            let name = endpoints.at(to, step).map(|role| role.name.clone()).unwrap_or_default();
             let found = format!("a message to `{name}`: {}", shown(message));
             self.differs("expect.sent", span, "nothing else", Some(&found), None);
         }
@@ -354,8 +359,8 @@ fn proposal(observed: &Observed, endpoints: &Endpoints, limits: &Limits) -> Vec<
         all.push(("reply".to_owned(), written(reply, limits)));
     }
     let mut sent: Vec<(String, Vec<Value>)> = Vec::new();
-    for (to, message) in &observed.seen.taken {
-        let name = endpoints.at(to, None).map(|role| role.name.clone()).unwrap_or_default();
+    for (to, message, step) in observed.seen.sent() {
+        let name = endpoints.at(to, step).map(|role| role.name.clone()).unwrap_or_default();
         let mut message = written(message, limits);
         let request = match to {
             Address::External(to) => Some((Text::borrowed("arguments"), to.arguments.clone())),

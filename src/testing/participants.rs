@@ -37,6 +37,8 @@ pub struct State {
     pub got: Vec<(usize, usize, Address, Message)>,
     /// All accepted messages with their addresses, without the replies to the sender.
     pub taken: Vec<(Address, Message)>,
+    /// The step that has sent each of them, if it is known.
+    senders: Vec<Option<Text>>,
     /// The replies to the sender.
     pub replies: Vec<Message>,
     /// The endpoints that the route has called and that have no participant.
@@ -47,6 +49,23 @@ pub struct State {
     pub timers: Vec<(Duration, Message)>,
     /// Whether the messages of `before` are being processed.
     pub before: bool,
+}
+
+/// An accepted message with its address, and the step that has sent it.
+pub(super) type Sent<'a> = (&'a Address, &'a Message, Option<&'a str>);
+
+impl State {
+    /// Returns the accepted messages.
+    pub(super) fn sent(&self) -> impl Iterator<Item = Sent<'_>> {
+        let step = |at| self.senders.get(at).and_then(Option::as_deref);
+        self.taken.iter().enumerate().map(move |(at, (to, message))| (to, message, step(at)))
+    }
+
+    /// Adds an accepted message.
+    pub(super) fn add(&mut self, (to, message, step): Sent<'_>) {
+        self.taken.push((to.clone(), message.clone()));
+        self.senders.push(step.map(Text::from));
+    }
 }
 
 impl Participants {
@@ -112,10 +131,10 @@ impl Participants {
     }
 
     /// Records a message that a system outside the broker has accepted.
-    fn take(&self, to: &Address, message: Message) {
+    fn take(&self, to: &Address, message: &Message) {
         let mut state = self.state();
         if !state.before {
-            state.taken.push((to.clone(), message));
+            state.add((to, message, self.recorder.sender().as_deref()));
         }
     }
 }
@@ -139,7 +158,7 @@ impl World for Participants {
         if !state.before {
             match is_reply(to, self.reply_to.as_deref()) {
                 true => state.replies.push(message.clone()),
-                false => state.taken.push((to.clone(), message.clone())),
+                false => state.add((to, message, self.recorder.sender().as_deref())),
             }
         }
         Ok(())
@@ -163,13 +182,13 @@ impl World for Participants {
         match self.next(to, step.as_deref(), &request) {
             Some(Act::Reply(answer)) => {
                 if is_sent_to && http::is_success(answer) {
-                    self.take(to, request);
+                    self.take(to, &request);
                 }
                 Ok(answer.as_ref().clone())
             }
             Some(Act::Fail(fail)) => Err(failure(*fail, to, timeout)),
             Some(Act::Take) | None if is_sent_to => {
-                self.take(to, request);
+                self.take(to, &request);
                 Ok(Message::default())
             }
             Some(Act::Take) => Err(not_answered(timeout)),

@@ -62,6 +62,7 @@ pub struct Recorder {
 struct State {
     hits: BTreeSet<Hit>,
     step: Option<Text>,
+    sender: Option<Text>,
     /// The events, if they are recorded.
     events: Option<Vec<Event>>,
     /// The start time of each open step.
@@ -82,6 +83,11 @@ impl Recorder {
     /// Returns the current step.
     pub fn step(&self) -> Option<Text> {
         self.state().step.clone()
+    }
+
+    /// Returns the step whose message is being sent.
+    pub(super) fn sender(&self) -> Option<Text> {
+        self.state().sender.clone()
     }
 
     /// Returns the parts that were reached.
@@ -122,6 +128,10 @@ impl Observer for Recorder {
 
     fn evaluates(&self, expression: &str, value: &Value) {
         self.state().record(|| Event::Evaluates(expression.to_owned(), value.clone()));
+    }
+
+    fn sends(&self, step: Option<&Text>) {
+        self.state().sender = step.cloned();
     }
 
     fn ends(&self, step: &Placed, run: &Run<'_>, result: Result<Flow, &Failure>) {

@@ -56,7 +56,7 @@ impl Suite {
         let read = |path: &str| std::fs::read(folder.join(path)).map_err(|error| error.to_string());
         let files = test_files(folder, &project.settings.directories, &mut wrong);
         wrong.retain(|one: &Diagnostic| is_selected(&one.file.path));
-        let wiring = Arc::new(Wiring::of(&project.plans));
+        let wiring = Arc::new(Wiring::of_project(project));
         for (name, file) in files.iter().filter(|(_, file)| is_selected(&file.path)) {
             let Some(plan) = project.plans.iter().find(|plan| plan.name() == name) else {
                 let message = format!("there is no route `{name}` to test");

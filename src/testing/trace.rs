@@ -226,8 +226,8 @@ impl Teller<'_> {
         for stranger in &seen.strangers {
             self.line(&format!("set the reply of `{stranger}` with `--participant {stranger}=FILE`"))?;
         }
-        for (to, message) in &seen.taken {
-            let name = endpoints.at(to, None).map(|role| role.name.clone()).unwrap_or_default();
+        for (to, message, step) in seen.sent() {
+            let name = endpoints.at(to, step).map(|role| role.name.clone()).unwrap_or_default();
             self.line(&format!("sent by {name} to {}", address(to)))?;
             self.document(message)?;
         }

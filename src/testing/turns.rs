@@ -11,7 +11,7 @@ use super::case::{Case, Conversation, ConversationTurn};
 use super::diff::Difference;
 use super::judge::{self, Mismatch};
 use super::network::{Leg, Network, Traffic};
-use super::participants::State;
+use super::participants::{Sent, State};
 use super::recorder::{Hit, Recorder};
 use super::simulator::{self, Journey, Observed};
 use super::wiring::Wiring;
@@ -55,9 +55,8 @@ pub(super) fn judge(
         }
         let decisive = decisive(turn, &legs);
         let route = decisive.and_then(|at| legs.get(at)).map(|leg| Arc::clone(&leg.plan));
-        let (journey, mut seen) = combine(legs, decisive);
+        let (journey, mut seen) = combine(legs, decisive, |sent| is_judged(sent, &turn.case, &conversation.wiring));
         seen.turns = received;
-        keep_expected_hops(&mut seen, &turn.case, &conversation.wiring);
         let state = simulator::conversations(fake, turn.plan.limits());
         let observed = Observed { journey, seen, state, log, lost_replies, hits: BTreeSet::new() };
         for mismatch in judge::judge_among(&turn.endpoints, turn.plan.limits(), &turn.case, &observed) {
@@ -79,14 +78,14 @@ fn decisive(turn: &ConversationTurn, legs: &[Leg]) -> Option<usize> {
     legs.iter().position(Leg::has_failed).or_else(|| legs.iter().position(has_ended)).or_else(waits)
 }
 
-/// Returns the journey of one leg, and the messages of all.
-fn combine(legs: Vec<Leg>, decisive: Option<usize>) -> (Journey, State) {
+/// Returns the journey of one leg, and the wanted messages of all.
+fn combine(legs: Vec<Leg>, decisive: Option<usize>, is_wanted: impl Fn(&Sent<'_>) -> bool) -> (Journey, State) {
     let mut journey =
         Journey { ending: Outcome::Delivered, failure: None, attempts: 0, delays: Vec::new(), dead_letter: None };
     let mut all = State::default();
     for (at, leg) in legs.into_iter().enumerate() {
+        leg.seen.sent().filter(&is_wanted).for_each(|sent| all.add(sent));
         all.got.extend(leg.seen.got);
-        all.taken.extend(leg.seen.taken);
         all.replies.extend(leg.seen.replies);
         all.strangers.extend(leg.seen.strangers.into_iter().map(|name| format!("{}#{name}", leg.plan.name())));
         if Some(at) == decisive {
@@ -97,11 +96,9 @@ fn combine(legs: Vec<Leg>, decisive: Option<usize>) -> (Journey, State) {
     (journey, all)
 }
 
-/// Removes the messages between routes, unless the turn expects those of their endpoint.
-fn keep_expected_hops(seen: &mut State, turn: &Case, wiring: &Wiring) {
-    let expected = turn.expect.iter().filter_map(|expect| expect.sent.as_ref()).flat_map(|sent| &sent.value);
-    seen.taken.retain(|(to, message)| {
-        let is_hop = matches!(to, Address::Broker(to) if !wiring.consumers(to, &message.headers).is_empty());
-        !is_hop || expected.clone().any(|(role, _)| role.takes(to, None, None))
-    });
+/// Whether a message counts. One between routes does so only if the turn expects those of its endpoint.
+fn is_judged((to, message, _): &Sent<'_>, turn: &Case, wiring: &Wiring) -> bool {
+    let mut expected = turn.expect.iter().filter_map(|expect| expect.sent.as_ref()).flat_map(|sent| &sent.value);
+    let is_hop = matches!(to, Address::Broker(to) if !wiring.consumers(to, &message.headers).is_empty());
+    !is_hop || expected.any(|(role, _)| role.takes(to, None, None))
 }

@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use trunkline_http::callers::visitor;
+
 use crate::adapter::embedded::exchange::{Exchange, Kind};
+use crate::config::Project;
 use crate::endpoint::BrokerAddress;
-use crate::message::{Headers, Text};
+use crate::message::{Headers, Text, Value};
 use crate::route::Plan;
 
 /// The routes of a project, with the exchanges that they bind to.
@@ -13,6 +16,8 @@ use crate::route::Plan;
 pub(crate) struct Wiring {
     plans: Vec<Arc<Plan>>,
     exchanges: BTreeMap<Text, Exchange>,
+    /// The callers that are anonymous visitors.
+    visitors: Vec<String>,
 }
 
 impl Wiring {
@@ -28,7 +33,25 @@ impl Wiring {
                 let _valid = exchange.bind(binding);
             }
         }
-        Self { plans: plans.to_vec(), exchanges }
+        Self { plans: plans.to_vec(), exchanges, visitors: Vec::new() }
+    }
+
+    /// Does the same for all routes of a project, and knows its callers.
+    pub(crate) fn of_project(project: &Project) -> Self {
+        let visitors = project.settings.http.callers.iter().filter(|(_, caller)| caller.visitor.is_some());
+        Self { visitors: visitors.map(|(name, _)| name.clone()).collect(), ..Self::of(&project.plans) }
+    }
+
+    /// Returns the claims of a caller as the gateway passes them on. Steps recognize a visitor by the issuer.
+    pub(crate) fn claims(&self, caller: &str, written: Option<Value>) -> Option<Value> {
+        match written {
+            Some(Value::Object(claims)) if self.visitors.iter().any(|name| name == caller) => {
+                let others =
+                    claims.iter().filter(|(name, _)| *name != "iss").map(|(name, value)| (name.clone(), value.clone()));
+                Some(others.chain([(Text::borrowed("iss"), Value::from(visitor::ISSUER))]).collect())
+            }
+            other => other,
+        }
     }
 
     /// Returns all routes.

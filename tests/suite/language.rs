@@ -4,6 +4,7 @@
 
 use std::path::PathBuf;
 
+use serde_json::json;
 use trunkline::config::{Environment, Project, Settings, Sources};
 use trunkline::diagnostic::SourceFile;
 
@@ -101,7 +102,9 @@ fn mistakes_outside_of_steps_have_places() {
     let replies = "from: { amqp: { queue: q } }\nreply: {}\n";
     let in_part = format!("{replies}steps: [split: {{ by: ., steps: [reject: {{ reason: . }}] }}]");
     let at_last = format!("{replies}on_error: {{ finally: [state: {{ load: a, key: . }}, reject: {{ reason: . }}] }}");
+    let with_state = format!("{replies}steps: [state: {{ load: a, key: . }}]\non_error: {{ finally: [log: $state] }}");
     let projects = [
+        project(|text| text, &[("wrong.yaml", &with_state)]),
         project(|text| text, &[("wrong.yaml", &in_part)]),
         project(|text| text, &[("wrong.yaml", &at_last)]),
         project(|text| text, &[("money.jq", "def doubled: $headers.rate * lenght;")]),
@@ -131,4 +134,19 @@ fn changed_settings_and_functions_change_only_their_routes() {
         ["variables"],
         "`$values.no?` reads all"
     );
+}
+
+#[test]
+fn override_of_a_value_keeps_its_name_and_type() {
+    let read = |name: &str, text: &str| {
+        let file = SourceFile::new("trunkline.yaml", "values: { maxTurns: 3, is_open: true, code: '007' }");
+        let environment = Environment::default().with(&format!("TRUNKLINE__VALUES__{name}"), text);
+        let settings = Settings::read(&file, &environment, &folder()).map_err(|wrong| wrong[0].message.clone())?;
+        Ok::<_, String>(serde_json::to_value(&settings.values).expect("is JSON"))
+    };
+    assert_eq!(read("MAXTURNS", "9.5"), Ok(json!({ "maxTurns": 9.5, "is_open": true, "code": "007" })));
+    assert_eq!(read("IS_OPEN", "false"), Ok(json!({ "maxTurns": 3, "is_open": false, "code": "007" })));
+    assert_eq!(read("CODE", "12"), Ok(json!({ "maxTurns": 3, "is_open": true, "code": "12" })));
+    assert!(read("MAXTURNS", "many").is_err_and(|message| message.contains("must be a number")));
+    assert!(read("IS_OPEN", "1").is_err_and(|message| message.contains("`true` or `false`")));
 }

@@ -23,6 +23,7 @@ impl Compiler<'_> {
         match Embedded::compile_in(scope, self.file, written, &Tables::new(), self.flow.variables()) {
             Ok(program) => {
                 self.depends_on(&program);
+                self.provides_state(&program, &written.span);
                 let expression = Expression::of(program, &self.library.limits);
                 self.caller_members(&expression, written);
                 Some(expression)

@@ -44,7 +44,9 @@ impl Compiler<'_> {
     pub(super) fn finally(&mut self, route: &Route, original: DocumentFlow) -> Sequence {
         let (flow, waits) = (replace(&mut self.flow, original), take(&mut self.waits));
         let (sends, no_reply) = (self.sends, self.no_reply.replace("the message has already failed"));
+        self.stateful.is_finally = true;
         let steps = self.after_failure(|compiler| compiler.guarded("finally", &route.on_error.finally, "finally"));
+        self.stateful.is_finally = false;
         (self.flow, self.waits, self.sends, self.no_reply) = (flow, waits, sends, no_reply);
         steps
     }

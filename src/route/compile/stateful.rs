@@ -13,7 +13,7 @@ use crate::endpoint::topology::{Owner, Queue};
 use crate::message::Text;
 use crate::route::engine::entry::INTERNAL;
 use crate::route::state::conversation::STATE;
-use crate::transform::Documents;
+use crate::transform::{Documents, Embedded};
 
 use super::Compiler;
 
@@ -38,6 +38,8 @@ pub(super) struct Stateful {
     /// The variables of the loaded states, with their contracts.
     loaded: BTreeMap<String, Option<Arc<Contract>>>,
     gathers: bool,
+    /// Whether the current step belongs to `finally`, which begins without a state.
+    pub(super) is_finally: bool,
 }
 
 /// The senders whose keys meet in a route.
@@ -109,6 +111,14 @@ impl Compiler<'_> {
         }
         self.flow.set_variable(Text::borrowed(STATE), documents);
         Some(Text::borrowed(STATE))
+    }
+
+    /// Reports a program that reads `$state` where it is always `null`.
+    pub(super) fn provides_state(&mut self, program: &Embedded, span: &Range<usize>) {
+        if self.stateful.is_finally && program.members(STATE).next().is_some() {
+            let hint = "send the message to another route, which loads the state";
+            self.error(codes::MAPPING_UNKNOWN, span, "the steps of `finally` have no `$state`", hint);
+        }
     }
 
     /// Registers a step that saves a loaded state.

@@ -52,6 +52,7 @@ impl Compiler<'_> {
 
     /// Reports the variables that a transform reads, and that no earlier step sets.
     pub(super) fn provides_variables(&mut self, transform: &Transform, at: &Spanned<String>) {
+        self.provides_state(transform.program(), &at.span);
         for name in transform.program().step_variables() {
             if !self.flow.variables().contains_key(name) {
                 let message = format!("this transform reads `${name}`, which no earlier step sets");

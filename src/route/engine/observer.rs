@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::message::{Failure, Value};
+use crate::message::{Failure, Text, Value};
 
 use super::run::Run;
 use super::sequence::{Placed, Sequence};
@@ -18,6 +18,9 @@ pub trait Observer: fmt::Debug + Send + Sync {
 
     /// The current step has evaluated an expression.
     fn evaluates(&self, expression: &str, value: &Value);
+
+    /// The message of this step is sent now. `None` follows when it is confirmed or refused.
+    fn sends(&self, _step: Option<&Text>) {}
 
     /// A step has ended. A step with its own retries ends once for each attempt.
     fn ends(&self, step: &Placed, run: &Run<'_>, result: Result<Flow, &Failure>);

@@ -151,10 +151,11 @@ impl Request {
         ports: &dyn Ports,
         limits: &Limits,
     ) -> Result<Message, Failed> {
-        // A retry begins with the first page, which the target has processed.
-        let later = |Failed { failure, .. }| match first.is_repeatable {
-            true => failure,
-            false => Failure { class: Class::Permanent, ..failure },
+        // A retry begins with the first page, which the target has processed. The error of a later page is not the
+        // answer to the call, so `errors` must not handle it.
+        let later = |Failed { failure, .. }| {
+            let class = if first.is_repeatable { failure.class } else { Class::Permanent };
+            Failure { class, answer: None, ..failure }
         };
         let (mut to, mut pages) = (Arc::clone(first), Pages::default());
         let mut page = self.page(operation, &to, ports, limits).await?;

@@ -269,7 +269,7 @@ impl<'a> Run<'a> {
     }
 
     fn start(&self, sending: Sending) -> impl Future<Output = Option<Refused>> + Send + use<'a> {
-        sending.start(self.original(), self.ports, self.limits(), self.progress)
+        sending.start(self.original(), self.ports, self.limits(), self.progress, self.observer)
     }
 }
 

@@ -38,7 +38,8 @@ use super::transform::{Mapping, WrittenMapping};
 use errors::{Errors, WrittenErrors};
 
 /// Sends the message as a request, waits for the reply, and continues with the document of the reply. With `merge`, the
-/// route continues with a document made from both. With `into`, the reply becomes a variable. The message keeps its headers and properties.
+/// route continues with a document made from both. With `into`, the reply becomes a variable. The message keeps its
+/// headers and properties.
 ///
 /// If no reply arrives in time, or if the reply has the header `trunkline-error`, the message has a transient failure.
 /// For an HTTP request that is not repeatable, a timeout is a permanent failure of the type `unknown`.
@@ -234,11 +235,14 @@ impl Pattern for Call {
 impl Compiled {
     async fn call(&self, run: &mut Run<'_>) -> Result<Flow, Failure> {
         let id = run.request_id("");
+        if let Some((steps, failure)) = self.errors.taken(&id, run) {
+            return Box::pin(errors::branch(steps, failure, self.variable(), run)).await;
+        }
         let (answer, name) = match run.answer(&id, self.accepts.as_ref()) {
             Some(answer) => (answer, None),
             None => match self.answer(run, &id).await {
                 Ok(answered) => answered,
-                Err(failure) => return Box::pin(self.failed(failure, run)).await,
+                Err(failure) => return Box::pin(self.failed(&id, failure, run)).await,
             },
         };
         let flow = self.take(run, answer.clone())?;
@@ -250,9 +254,14 @@ impl Compiled {
         Ok(flow)
     }
 
-    async fn failed(&self, failure: Failure, run: &mut Run<'_>) -> Result<Flow, Failure> {
+    async fn failed(&self, id: &Text, failure: Failure, run: &mut Run<'_>) -> Result<Flow, Failure> {
         let failure = failure.in_step(run.step().map(Text::as_str).unwrap_or_default());
-        self.errors.handle(failure, if let Use::Variable(name) = &self.result { Some(name) } else { None }, run).await
+        self.errors.handle(id, failure, self.variable(), run).await
+    }
+
+    /// Returns the variable for the reply, if there is one.
+    fn variable(&self) -> Option<&Text> {
+        if let Use::Variable(name) = &self.result { Some(name) } else { None }
     }
 
     /// Returns the reply from the cache or from the participant. For a new reply, also returns the name under which the

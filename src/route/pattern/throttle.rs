@@ -34,8 +34,8 @@ pub struct Throttle {
     pub messages: Spanned<u32>,
     /// The period for this number of messages, such as `1s`, from `10ms` to `10m`.
     pub per: Spanned<String>,
-    /// A jq expression that returns a key, such as `.chat.id`. Each key then has a limit of its own. The step remembers up
-    /// to 100000 keys within one interval.
+    /// A jq expression that returns a key, such as `.chat.id`. Each key then has a limit of its own. Waiting messages use
+    /// the `prefetch`, so a burst that fills it delays all keys. The step remembers up to 100000 keys within one interval.
     #[serde(default)]
     pub key: Option<Spanned<String>>,
 }

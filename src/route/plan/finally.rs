@@ -64,7 +64,7 @@ impl Plan {
     ) -> Result<(), Failure> {
         let mut run = Run::begin(&self.profile, delivery, progress, ports)?;
         run.observe(observer);
-        run.begin_finally().await?;
+        run.begin_finally(Entry::of(delivery, self.name(), self.queue()).is_none()).await?;
         run.after_failure(failure, &self.finally).await?;
         run.publish().await
     }

@@ -67,7 +67,12 @@ impl States {
     pub(crate) fn take_changes(&mut self, is_after_send: bool, now: SystemTime) -> Vec<Change> {
         let is_due =
             |loaded: &mut Conversation| loaded.save.as_ref().is_some_and(|save| save.is_after_send == is_after_send);
-        self.loaded.extract_if(.., is_due).filter_map(|loaded| loaded.change(now)).collect()
+        let changes = self.loaded.extract_if(.., is_due).filter_map(|loaded| loaded.change(now));
+        // A state that no variable shows is only replaced, so it conflicts with no other message.
+        let is_read = |name: &Name| self.variables.iter().any(|(_, record)| record == name);
+        changes
+            .map(|change| if is_read(&change.name) { change } else { Change { expect: Expect::Anything, ..change } })
+            .collect()
     }
 }
 

@@ -100,6 +100,7 @@ fn of_two_that_have_loaded_the_same_one_saves() {
         let loaded = loaded.now_or_never().expect("fakes never wait");
         let mut states = States::default();
         states.add(loaded.expect("no failure"));
+        states.name("state".into(), name.clone());
         states.save_record(
             &name,
             Save { text: id.as_bytes().into(), keep: Duration::from_secs(60), is_after_send: false },
@@ -117,4 +118,22 @@ fn of_two_that_have_loaded_the_same_one_saves() {
     let again = load("2");
     assert_eq!(again.seen(&name), Some(&1.into()));
     save(again).expect("no other message was faster");
+}
+
+#[test]
+fn concurrent_puts_do_not_conflict() {
+    let (ports, limits) = (Fake::new(), Limits::default());
+    let name = Name { space: "state/last".into(), key: "k".into() };
+    let original = delivery(b"{}").message;
+    let changes = ["1", "2"].map(|id| {
+        let loaded = Conversation::load(&ports, name.clone(), "r", id, &original, &limits).now_or_never();
+        let mut states = States::default();
+        states.add(loaded.expect("is ready").expect("is loaded"));
+        states.save_record(&name, Save { text: id.into(), keep: Duration::from_secs(1), is_after_send: false });
+        states.take_changes(false, ports.now())
+    });
+    for changes in changes {
+        assert_eq!(changes.len(), 1);
+        commit(&changes, &ports).now_or_never().expect("is ready").expect("has no conflict");
+    }
 }

@@ -73,6 +73,6 @@ impl Compiler<'_> {
         }
         let claims = claims.as_ref().and_then(|claims| self.reader.members(claims, "claims")).map(|(claims, _)| claims);
         let roles = roles.as_ref().map(|roles| roles.value.as_slice()).unwrap_or_default();
-        http::enter_as(message, self.plan.name(), &caller.value, roles, claims);
+        http::enter_as(message, self.plan.name(), &caller.value, roles, self.wiring.claims(caller, claims));
     }
 }

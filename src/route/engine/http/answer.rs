@@ -124,8 +124,11 @@ impl Operation {
             let reason = format!("{} asks to repeat the request after {}", self.target, said(&delay));
             // A number is in seconds, as in `Retry-After`.
             let seconds = |delay: &str| delay.parse().ok().map(Duration::from_secs);
-            let retry_after = text(&delay).and_then(|delay| parse_duration(&delay).or_else(|| seconds(&delay)));
-            return Err(Failure { retry_after, ..reported(Class::Transient, reason, "") });
+            let delay = text(&delay).and_then(|delay| parse_duration(&delay).or_else(|| seconds(&delay)));
+            return Err(Failure {
+                retry_after: delay.max(retry_after(answer)),
+                ..reported(Class::Transient, reason, "")
+            });
         }
         Ok(judged)
     }

@@ -34,29 +34,38 @@ pub(crate) fn documents() -> Arc<Documents> {
     Documents::object(MEMBERS.map(|(name, _)| (name, Documents::anything(), true)))
 }
 
+/// Returns the value of `$failure`.
+pub(crate) fn value(failure: &Failure) -> Value {
+    MEMBERS.iter().map(|(name, member)| (Text::borrowed(name), member(failure).unwrap_or_default())).collect()
+}
+
 impl Run<'_> {
     /// Sets `$failure`.
     pub(crate) fn set_failure(&mut self, failure: &Failure) {
-        let members = MEMBERS.iter().map(|(name, member)| (Text::borrowed(name), member(failure).unwrap_or_default()));
-        self.set_variable(&FAILURE, members.collect());
+        self.set_variable(&FAILURE, value(failure));
     }
 
     /// Runs steps that can read a failure as `$failure`.
     pub(crate) async fn after_failure(&mut self, failure: &Failure, steps: &Sequence) -> Result<Flow, Failure> {
+        self.with_failure(value(failure), steps).await
+    }
+
+    /// Runs steps with this value of `$failure`.
+    pub(crate) async fn with_failure(&mut self, failure: Value, steps: &Sequence) -> Result<Flow, Failure> {
         let outer = self.step_variables.remove(&FAILURE);
-        self.set_failure(failure);
+        self.set_variable(&FAILURE, failure);
         let flow = steps.run(self).await;
         self.set_variable(&FAILURE, outer.unwrap_or_default());
         flow
     }
 
-    /// Prepares a new run for the steps after the last retry.
-    pub(crate) async fn begin_finally(&mut self) -> Result<(), Failure> {
+    /// Prepares a new run for the steps after the last retry. A group that the route has made is not validated.
+    pub(crate) async fn begin_finally(&mut self, is_of_sender: bool) -> Result<(), Failure> {
         self.parts = None;
         // A replay sends the real messages with the id of the original. Receivers must not take them for duplicates.
         let id = derived_id(self.message.properties.message_id.as_deref().unwrap_or_default().as_bytes(), "finally");
         self.properties_mut().message_id = Some(id);
-        match self.fetch().await.and_then(|()| self.accept()) {
+        match self.fetch().await.and_then(|()| if is_of_sender { self.accept() } else { Ok(()) }) {
             Err(failure) if failure.kind == Kind::Connection => Err(failure),
             Err(_) => self.set(Value::Null, None),
             Ok(()) => Ok(()),

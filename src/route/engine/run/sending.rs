@@ -4,6 +4,7 @@ use crate::endpoint::{Address, BoxFuture, BrokerAddress};
 use crate::message::{Failure, Kind, Limits, Message, Text};
 use crate::route::engine::immediate_retry;
 use crate::route::engine::inbound::restore_claims;
+use crate::route::engine::observer::Observer;
 use crate::route::engine::reply_address::is_direct;
 use crate::route::engine::request::Request;
 use crate::route::ports::Ports;
@@ -53,12 +54,16 @@ impl Sending {
         ports: &'a dyn Ports,
         limits: &'a Limits,
         progress: &'a Progress,
+        observer: Option<&'a dyn Observer>,
     ) -> impl Future<Output = Option<Refused>> + Send + 'a {
         let Self { step, to, retry, part } = self;
         let direct = matches!(&to, Outgoing::Broker(to, _) if is_direct(to));
         let copy = (retry > 0).then(|| Box::new(to.clone()));
+        let announce = move |step: Option<&Text>| observer.inspect(|observer| observer.sends(step));
+        announce(step.as_ref());
         let first = to.send(ports, limits, progress);
         async move {
+            announce(step.as_ref());
             let mut confirmed = first.await;
             for to in copy.iter().cycle().take(usize::try_from(retry).unwrap_or(usize::MAX)) {
                 match &confirmed {
@@ -67,6 +72,7 @@ impl Sending {
                 }
                 confirmed = to.as_ref().clone().send(ports, limits, progress).await;
             }
+            announce(None);
             match confirmed {
                 Err(failure) if direct && failure.kind == Kind::Unroutable => None,
                 Err(failure) => {

@@ -4,10 +4,11 @@ use std::fmt;
 
 use crate::diagnostic::codes;
 use crate::diagnostic::yaml::Spanned;
-use crate::message::{Author, Class, Failure, Fault, Text, Value};
+use crate::format::json;
+use crate::message::{Author, Class, Failure, Fault, Message, Text, Value};
 use crate::route::compile::document_flow::DocumentFlow;
 use crate::route::compile::{Compiler, Place};
-use crate::route::engine::run::Run;
+use crate::route::engine::run::{Run, failure};
 use crate::route::engine::sequence::Sequence;
 use crate::route::engine::step::Flow;
 use crate::route::model::Steps;
@@ -78,9 +79,10 @@ impl Errors {
         Self(errors)
     }
 
-    /// Handles a failure of the call if it is expected. The variable for the reply is `null` then.
+    /// Handles a failure of a request if it is expected. The variable for the reply is `null` then.
     pub(super) async fn handle(
         &self,
+        request: &Text,
         failure: Failure,
         into: Option<&Text>,
         run: &mut Run<'_>,
@@ -91,17 +93,22 @@ impl Errors {
                 let status = failure.status().filter(|status| STATUSES.contains(status) && !OF_LOGIN.contains(status));
                 Ok(run.reject(status.unwrap_or(REJECTION), words(&failure)))
             }
-            Some((_, Some(steps))) => {
-                // The call can have retries of its own, which must not repeat the sends of these steps.
-                let mut fork = run.fork();
-                if let Some(name) = into {
-                    fork.set_variable(name, Value::Null);
-                }
-                let flow = fork.after_failure(&failure, steps).await?;
-                run.adopt(fork);
-                Ok(flow)
+            Some((expected, Some(steps))) => {
+                let failure = failure::value(&failure);
+                let kept = Message { body: json::compact(&failure).into(), ..Message::default() };
+                // The error is the answer, so a retry must take the same branch.
+                run.keep_answer(&expected.name_after(request), kept);
+                branch(steps, failure, into, run).await
             }
         }
+    }
+
+    /// Returns the branch that an earlier attempt has taken after a request, with its `$failure`.
+    pub(super) fn taken(&self, request: &Text, run: &Run<'_>) -> Option<(&Sequence, Value)> {
+        self.0.iter().find_map(|(expected, steps)| {
+            let kept = run.answer(&expected.name_after(request), None)?;
+            Some((steps.as_ref()?, json::read(&kept.body, run.limits()).ok()?))
+        })
     }
 
     /// Whether an error rejects the message.
@@ -121,7 +128,29 @@ impl Errors {
     }
 }
 
+/// Runs the steps for an error. `failure` is the value of `$failure`.
+pub(super) async fn branch(
+    steps: &Sequence,
+    failure: Value,
+    into: Option<&Text>,
+    run: &mut Run<'_>,
+) -> Result<Flow, Failure> {
+    // The call can have retries of its own, which must not repeat the sends of these steps.
+    let mut fork = run.fork();
+    if let Some(name) = into {
+        fork.set_variable(name, Value::Null);
+    }
+    let flow = fork.with_failure(failure, steps).await?;
+    run.adopt(fork);
+    Ok(flow)
+}
+
 impl Expected {
+    /// Returns the name under which later attempts find this error of a request.
+    fn name_after(&self, request: &Text) -> Text {
+        format!("{request} {self}").into()
+    }
+
     fn parse(key: &Spanned<String>, is_soap: bool, compiler: &mut Compiler<'_>) -> Self {
         match (key.parse(), key.as_str()) {
             (Ok(status @ 200..=599), _) => return Self::Status(status),
@@ -138,7 +167,7 @@ impl Expected {
 
     fn matches(&self, failure: &Failure) -> bool {
         match self {
-            _ if failure.unavailable => false,
+            _ if failure.unavailable || failure.answer.is_none() => false,
             Self::Status(status) => failure.status() == Some(*status),
             Self::OfSender => {
                 let is_of_sender = |status| STATUSES.contains(&status) && !OF_LOGIN.contains(&status);

@@ -27,3 +27,8 @@
   send: { json: { chat: 1, url: /a } }
   participants: { plain: [{ status: 401 }, { status: 401 }, { status: 401 }, {}] }
   expect: { delays: [30s, 30s, 30s] }
+
+- name: a longer wait in the header wins
+  send: { json: { chat: 1, url: /a } }
+  participants: { plain: [{ status: 429, reply: { json: { wait: 1 }, headers: { retry-after: "40" } } }, {}] }
+  expect: { delays: [1m] }

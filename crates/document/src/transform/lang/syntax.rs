@@ -38,8 +38,10 @@ pub(crate) fn program(source: &str) -> Result<(Vec<Include<'_>>, Term<&str>), Ve
 /// Parses a file that has only definitions, or returns all errors.
 pub(crate) fn definitions(source: &str) -> Result<Vec<parse::Def<&str>>, Vec<CompileError>> {
     let tokens = tokens(source)?;
-    refuse_directive(source, &tokens, "a file of functions has only definitions, such as `def cents: . * 100;`")?;
-    Parser::new(&tokens).parse(Parser::defs).map_err(|errors| parse_errors(source, &errors))
+    // The metadata of a library has no effect.
+    let ([Token("module", _), Token(_, Tok::Block(_)), Token(";", _), tokens @ ..] | tokens) = tokens.as_slice();
+    refuse_directive(source, tokens, "a file of functions has only definitions, such as `def cents: . * 100;`")?;
+    Parser::new(tokens).parse(Parser::defs).map_err(|errors| parse_errors(source, &errors))
 }
 
 fn tokens(source: &str) -> Result<Vec<Token<&str>>, Vec<CompileError>> {
