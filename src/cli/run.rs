@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout};
 
 use crate::adapter::store::{FileStore, NewerFormat, RedisStore};
 use crate::config::settings::Broker;
@@ -148,9 +149,17 @@ async fn live(
         () = running.http.stop(deadline) => {}
         () = signals.stop() => return,
     }
+    let (draining, targets) = (Instant::now(), running.http.connector());
+    let drain = async {
+        bus.shutdown().await;
+        // A renewal can outlast its message, and its answer has the only valid refresh token.
+        if timeout(deadline.saturating_sub(draining.elapsed()), targets.finish_renewals()).await.is_err() {
+            events::renewal_unfinished();
+        }
+    };
     tokio::select! {
         biased;
-        _left = bus.shutdown() => {}
+        () = drain => {}
         // After a second stop request, the bus does not wait. The broker redelivers the messages in flight.
         () = signals.stop() => {}
     }

@@ -347,6 +347,11 @@ pub fn drained(in_flight: usize) {
     }
 }
 
+/// The bus stops before it has stored the result of a refresh token.
+pub(crate) fn renewal_unfinished() {
+    warn!("a refresh token was not stored before the deadline; its login may be lost");
+}
+
 /// The log can be written again after a gap.
 pub(super) fn log_lines_dropped(dropped: u64) {
     error!(dropped, "log lines dropped: stderr was read too slowly or could not be written");

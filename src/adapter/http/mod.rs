@@ -12,9 +12,9 @@ use std::future::ready;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
-use http::{HeaderMap, StatusCode};
+use http::HeaderMap;
 use tokio::runtime::Handle;
-use tokio_util::task::AbortOnDropHandle;
+use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 use trunkline_http::client::oauth::Vault;
 use trunkline_http::client::{self, Answer, Outcome};
 
@@ -55,8 +55,17 @@ impl Targets {
 
     /// Shares the rates and the refresh tokens of the targets with all instances that use this store.
     pub(crate) fn share(&self, store: Arc<dyn Store>) {
-        let vault = Arc::new(StoreVault(Arc::clone(&store)));
+        let vault = Arc::new(StoreVault { store: Arc::clone(&store), renewals: TaskTracker::new() });
         self.shared.get_or_init(|| Shared { rates: SharedRates::new(store, COUNT_TIMEOUT), vault });
+    }
+
+    /// Uses no further refresh token, and waits until the store has the results of running renewals. This includes
+    /// targets that were replaced.
+    pub(crate) async fn finish_renewals(&self) {
+        if let Some(Shared { vault, .. }) = self.shared.get() {
+            vault.renewals().close();
+            vault.renewals().wait().await;
+        }
     }
 
     /// Uses these targets from now on.
@@ -96,17 +105,16 @@ impl Connector for Targets {
         });
         let (to, sent) = (Arc::clone(to), AbortOnDropHandle::new(sent));
         Box::pin(async move {
-            let Outcome { answer, tokens, is_login_missing, .. } =
+            let Outcome { answer, tokens, refused_with, .. } =
                 sent.await.unwrap_or_else(|stopped| client::Error::Unknown(stopped.to_string()).into());
-            match answer.map_err(|error| redacted(error, &target)) {
-                Ok(answer) => Ok(target.reply(answer, tokens, digest)),
-                Err(client::Error::NotSent(reason))
-                    if is_login_missing && to.pause_on.contains(&StatusCode::UNAUTHORIZED.as_u16()) =>
-                {
+            let pausing = refused_with.filter(|status| to.pause_on.contains(&status.as_u16()));
+            match (answer.map_err(|error| redacted(error, &target)), pausing) {
+                (Ok(answer), _) => Ok(target.reply(answer, tokens, digest)),
+                (Err(client::Error::NotSent(reason)), Some(status)) => {
                     let body = format!("the login has failed: {reason}").into();
-                    Ok(answer::message(Answer { status: StatusCode::UNAUTHORIZED, headers: HeaderMap::new(), body }))
+                    Ok(answer::message(Answer { status, headers: HeaderMap::new(), body }))
                 }
-                Err(error) => Err(refusal(&to, error)),
+                (Err(error), _) => Err(refusal(&to, error)),
             }
         })
     }

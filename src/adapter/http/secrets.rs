@@ -1,14 +1,16 @@
 //! Finds the secrets in the settings of a target.
 
+use std::collections::BTreeMap;
+
 use percent_encoding::percent_decode_str;
 use trunkline_http::client::oauth::Grant;
-use trunkline_http::client::{Authentication, Settings};
-use url::Url;
+use trunkline_http::client::{Authentication, Settings, session};
+use url::{Url, form_urlencoded};
 
 use crate::redaction::Secrets;
 
-/// Words in the names of headers with credentials.
-const CREDENTIALS: [&str; 8] = ["auth", "cookie", "credential", "key", "pass", "secret", "session", "token"];
+/// Words in the names of headers and fields with credentials.
+const CREDENTIALS: [&str; 9] = ["auth", "cookie", "credential", "key", "pass", "pw", "secret", "session", "token"];
 /// The length from which a part of a secret is a secret itself, in bytes.
 const SHORTEST_PART: usize = 12;
 
@@ -43,8 +45,13 @@ fn of(settings: &Settings, hidden: &[String]) -> Secrets {
         let url = Url::parse(value).ok().filter(Url::has_host);
         secrets.extend(url.map(|url| decoded(url.path().trim_matches('/'))));
     }
-    for (name, value) in &settings.headers {
-        if CREDENTIALS.iter().any(|word| name.to_ascii_lowercase().contains(word)) {
+    secrets.extend(settings.session.iter().flat_map(of_login_fields));
+    let of_session = settings.session.iter().flat_map(|session| &session.headers);
+    // The value `fetch` only asks for a CSRF token.
+    for (name, value) in
+        settings.headers.iter().chain(of_session.filter(|(_, value)| !value.eq_ignore_ascii_case("fetch")))
+    {
+        if is_credential(name) {
             secrets.push(value.clone());
             // The credentials follow a scheme, such as `Token`.
             secrets.extend(value.split_once(' ').map(|(_, credentials)| credentials.to_owned()));
@@ -75,6 +82,19 @@ fn of(settings: &Settings, hidden: &[String]) -> Secrets {
     }
     let parts = secrets.iter().flat_map(|secret| secret.split(['/', ':', ';', ',', '=', '&', '@', '"', ' ']));
     Secrets::default().with(&secrets).with(logins).with(parts.filter(|part| part.len() >= SHORTEST_PART))
+}
+
+/// Returns the values in the body and the query of a session's login that are named like credentials, or long.
+fn of_login_fields(session: &session::Settings) -> Vec<String> {
+    let form = |text: &[u8]| form_urlencoded::parse(text).into_owned().collect::<BTreeMap<String, String>>();
+    let body = serde_json::from_slice(&session.body).unwrap_or_else(|_| form(&session.body));
+    let query = form(session.path.split_once('?').unwrap_or_default().1.as_bytes());
+    let fields = body.into_iter().chain(query);
+    fields.filter(|(name, value)| is_credential(name) || value.len() >= SHORTEST_PART).map(|(_, value)| value).collect()
+}
+
+fn is_credential(name: &str) -> bool {
+    CREDENTIALS.iter().any(|word| name.to_ascii_lowercase().contains(word))
 }
 
 fn decoded(text: &str) -> String {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use tokio_util::task::TaskTracker;
 use trunkline_http::client::oauth::Vault;
 
 use crate::endpoint::BoxFuture;
@@ -15,7 +16,10 @@ const SPACE: &str = "(logins)";
 const KEPT: Duration = Duration::from_secs(400 * 24 * 3600);
 
 /// A store as a vault.
-pub(super) struct StoreVault(pub(super) Arc<dyn Store>);
+pub(super) struct StoreVault {
+    pub(super) store: Arc<dyn Store>,
+    pub(super) renewals: TaskTracker,
+}
 
 fn record(name: &str) -> Name {
     Name { space: Text::borrowed(SPACE), key: Text::from(name) }
@@ -24,7 +28,7 @@ fn record(name: &str) -> Name {
 impl Vault for StoreVault {
     fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<(u64, Vec<u8>)>, String>> {
         Box::pin(async move {
-            let found = self.0.load(&record(name), SystemTime::now()).await.map_err(|error| error.to_string())?;
+            let found = self.store.load(&record(name), SystemTime::now()).await.map_err(|error| error.to_string())?;
             Ok(found.map(|record| (record.version, record.value.to_vec())))
         })
     }
@@ -39,7 +43,11 @@ impl Vault for StoreVault {
             let (now, expect) = (SystemTime::now(), version.map_or(Expect::Nothing, Expect::Version));
             let change = Change { name: record(name), expect, to: Some((value.into(), now.checked_add(KEPT))) };
             // There is one record for each login, and a lost token cannot be replaced.
-            self.0.commit(&[change], WhenFull::Pass, now).await.map_err(|error| error.to_string())
+            self.store.commit(&[change], WhenFull::Pass, now).await.map_err(|error| error.to_string())
         })
+    }
+
+    fn renewals(&self) -> &TaskTracker {
+        &self.renewals
     }
 }

@@ -78,7 +78,8 @@ pub struct Session {
     pub body: BTreeMap<String, String>,
     /// The headers of its answer that all other requests repeat. `cookies` stands for the cookies of all answers.
     pub keep: Vec<String>,
-    /// The statuses after which the bus opens a new session, and sends the request once more.
+    /// The statuses after which the bus opens a new session, and sends the request once more. After a redirect, it
+    /// sends only a repeatable request again.
     pub renew_on: Vec<u16>,
 }
 

@@ -34,8 +34,8 @@ pub struct Target {
     /// A jq expression that decides whether an answer is a success, like `success` of a step. If it returns `null`, the
     /// status decides.
     pub success: Option<String>,
-    /// The statuses after which messages wait for the target and use up no retries, such as `[401]`. A failed login
-    /// counts as 401.
+    /// The statuses after which messages wait for the target and use up no retries, such as `[401]`. Only 4xx and 503
+    /// are allowed. A refused login counts as 401.
     pub pause_on: Vec<u16>,
     /// Headers for each request, such as an API key. They replace headers of a route with the same name.
     pub headers: BTreeMap<String, String>,
@@ -115,8 +115,9 @@ impl Default for Target {
 impl Target {
     /// Creates the connection. It connects with the first request.
     pub fn connect(&self, folder: &Path) -> Result<http::Target, String> {
-        if let Some(status) = self.pause_on.iter().find(|status| !(300..600).contains(*status)) {
-            return Err(format!("`pause_on` has {status}, which is not a status from 300 to 599"));
+        if let Some(status) = self.pause_on.iter().find(|status| !matches!(status, 400..500 | 503)) {
+            let hint = "after others, the target may have processed the request, so use `errors` and retries for them";
+            return Err(format!("`pause_on` has {status}, which is not 503 or a status from 400 to 499; {hint}"));
         }
         let url = |text: &String| text.parse::<url::Url>().map_err(|error| format!("`{text}` is not a URL: {error}"));
         let read = |path: &Option<String>| {

@@ -241,7 +241,7 @@ impl Daemon {
     }
 
     /// Waits until the process has exited, and returns its exit code.
-    pub(super) async fn ended(mut self) -> Option<i32> {
+    pub(crate) async fn ended(mut self) -> Option<i32> {
         soon("the end", async {
             loop {
                 if let Some(status) = self.child.try_wait().expect("is a child") {

@@ -2,6 +2,7 @@
 
 use std::error::Error as StdError;
 
+use http::StatusCode;
 use hyper_util::client::legacy;
 
 use super::resolver::PrivateAddress;
@@ -35,14 +36,6 @@ impl Error {
         if is_unwritten { Self::NotSent(reason) } else { Self::Unknown(reason) }
     }
 
-    /// Converts the error of a login to the error of a request, of which the target has received nothing.
-    pub(super) fn of_login(self, summary: &str) -> Self {
-        match self {
-            Self::NotSent(reason) | Self::Unknown(reason) => Self::NotSent(format!("{summary}: {reason}")),
-            Self::Refused(reason) => Self::Refused(format!("{summary}: {reason}")),
-        }
-    }
-
     /// Classifies an error of a connection without a request.
     pub(super) fn from_connector(error: &(dyn StdError + 'static)) -> Self {
         match find::<PrivateAddress>(error) {
@@ -50,6 +43,36 @@ impl Error {
             None => Self::NotSent(describe(error)),
         }
     }
+}
+
+/// A reason why a client has no token or no session.
+#[derive(Clone)]
+pub(super) struct LoginError {
+    pub(super) error: Error,
+    /// Whether the credentials were refused. Otherwise the login is unavailable, or its answer cannot be used.
+    pub(super) is_refused: bool,
+}
+
+impl LoginError {
+    /// Converts the error to that of a request, of which the target has received nothing.
+    pub(super) fn summarized(self, summary: &str) -> Self {
+        let error = match self.error {
+            Error::NotSent(reason) | Error::Unknown(reason) => Error::NotSent(format!("{summary}: {reason}")),
+            Error::Refused(reason) => Error::Refused(format!("{summary}: {reason}")),
+        };
+        Self { error, ..self }
+    }
+}
+
+impl From<Error> for LoginError {
+    fn from(error: Error) -> Self {
+        Self { error, is_refused: false }
+    }
+}
+
+/// Whether the status of a login means that the credentials are wrong.
+pub(super) fn refuses_login(status: StatusCode) -> bool {
+    matches!(status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN)
 }
 
 /// Returns the messages of an error and its causes.

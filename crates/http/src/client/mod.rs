@@ -75,15 +75,16 @@ pub struct Answer {
 pub struct Outcome {
     /// The answer, or the reason why there is none.
     pub answer: Result<Answer, Error>,
-    /// The OAuth tokens and the secrets of sessions that the request carried. The answer may repeat them.
+    /// The OAuth tokens and the secrets of sessions that the request carried or received. The answer may repeat them.
     pub tokens: Vec<String>,
-    /// Whether there is no answer because the client got no token or no session.
-    pub is_login_missing: bool,
+    /// The status that is the reason why there is no answer: 401 if the login was refused, or the status with which the
+    /// target refused a token or a session that cannot be replaced yet.
+    pub refused_with: Option<StatusCode>,
 }
 
 impl From<Error> for Outcome {
     fn from(error: Error) -> Self {
-        Self { answer: Err(error), tokens: Vec::new(), is_login_missing: false }
+        Self { answer: Err(error), tokens: Vec::new(), refused_with: None }
     }
 }
 
@@ -126,7 +127,7 @@ impl Client {
     pub async fn call(&self, request: Request, is_repeatable: bool, timeout: Duration) -> Outcome {
         let mut call = Call::new(is_repeatable, deadline(timeout));
         let answer = self.answer(request, &mut call).await;
-        Outcome { answer, tokens: call.tokens, is_login_missing: call.is_login_missing }
+        Outcome { answer, tokens: call.tokens, refused_with: call.refused_with }
     }
 
     async fn answer(&self, request: Request, call: &mut Call) -> Result<Answer, Error> {
@@ -148,7 +149,7 @@ impl Client {
         sender.exchange.connect(sender.base.root(), deadline).await?;
         match &sender.login {
             Some(login) if login.lacks_vault() => return Ok(()),
-            Some(login) => drop(login.tokens.current(deadline).await?),
+            Some(login) => drop(login.tokens.current(deadline).await.map_err(|failed| failed.error)?),
             None => {}
         }
         match &self.sessions {

@@ -7,6 +7,7 @@ use http_body_util::Full;
 use tokio::time::Instant;
 
 use super::address::Base;
+use super::error::LoginError;
 use super::exchange::Exchange;
 use super::headers::FixedHeaders;
 use super::limits::Limits;
@@ -14,26 +15,39 @@ use super::oauth::Login;
 use super::resolver::Lookup;
 use super::{Answer, Authentication, Error, Request, Settings, SettingsError};
 
+/// The most tokens with which one request is sent: the current one, one of another client, and a new one.
+const MOST_TOKENS: usize = 3;
+
 /// A request with its whole URL and the headers of the settings.
 pub(super) type Prepared = http::Request<Full<Bytes>>;
 
 /// One request of a caller, which logins can repeat.
 pub(super) struct Call {
-    is_repeatable: bool,
+    pub(super) is_repeatable: bool,
     pub(super) deadline: Instant,
-    /// The secrets of logins that were sent.
+    /// The secrets of logins that were sent or received.
     pub(super) tokens: Vec<String>,
-    pub(super) is_login_missing: bool,
+    pub(super) refused_with: Option<StatusCode>,
 }
 
 impl Call {
     pub(super) fn new(is_repeatable: bool, deadline: Instant) -> Self {
-        Self { is_repeatable, deadline, tokens: Vec::new(), is_login_missing: false }
+        Self { is_repeatable, deadline, tokens: Vec::new(), refused_with: None }
     }
 
-    /// Returns the result of a login, and notes whether it has failed.
-    pub(super) fn logged_in<T>(&mut self, login: Result<T, Error>) -> Result<T, Error> {
-        login.inspect_err(|_| self.is_login_missing = true)
+    /// Returns the result of a login, and notes whether it was refused.
+    pub(super) fn logged_in<T>(&mut self, login: Result<T, LoginError>) -> Result<T, Error> {
+        login.map_err(|LoginError { error, is_refused }| {
+            self.refused_with = is_refused.then_some(StatusCode::UNAUTHORIZED);
+            error
+        })
+    }
+
+    /// Returns the error for a request whose token or session was refused and cannot be replaced yet. The request
+    /// itself may be valid.
+    pub(super) fn postponed(&mut self, status: StatusCode) -> Error {
+        self.refused_with = Some(status);
+        Error::NotSent(format!("the target answers {status}, and the next login is not due yet"))
     }
 }
 
@@ -80,15 +94,19 @@ impl Sender {
     /// Sends a request. If the target refuses its OAuth token, sends it once more with a new one.
     pub(super) async fn send(&self, request: Prepared, call: &mut Call) -> Result<Answer, Error> {
         let Some(login) = &self.login else { return self.attempt(request, call).await };
-        let token = call.logged_in(login.tokens.current(call.deadline).await)?;
-        let answer = self.attempt(login.authorized(request.clone(), &token.value, call), call).await?;
-        if answer.status != StatusCode::UNAUTHORIZED {
-            return Ok(answer);
+        for earlier in 0..MOST_TOKENS {
+            let token = call.logged_in(login.tokens.current(call.deadline).await)?;
+            let answer = self.attempt(login.authorized(request.clone(), &token.value, call), call).await?;
+            let is_new = earlier > 0 && !token.is_inherited;
+            if answer.status != StatusCode::UNAUTHORIZED || is_new {
+                return Ok(answer);
+            }
+            if !login.tokens.discard(&token) {
+                // A refresh by any other client can end a recent token. Other grants have tokens of their own.
+                return if login.is_shared() { Err(call.postponed(answer.status)) } else { Ok(answer) };
+            }
         }
-        match call.logged_in(login.tokens.replace(&token, call.deadline).await)? {
-            Some(token) => self.attempt(login.authorized(request, &token.value, call), call).await,
-            None => Ok(answer),
-        }
+        Err(call.postponed(StatusCode::UNAUTHORIZED))
     }
 
     async fn attempt(&self, request: Prepared, call: &Call) -> Result<Answer, Error> {

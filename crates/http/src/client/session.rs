@@ -7,9 +7,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::header::COOKIE;
 use http::{HeaderMap, HeaderName, Method};
+use jiff::Timestamp;
 use tokio::time::Instant;
 
 use super::cookies::Cookies;
+use super::error::{LoginError, refuses_login};
 use super::sender::{Call, Prepared, Sender};
 use super::tokens::{Source, Token, Tokens};
 use super::{Answer, Error, Request, SettingsError, headers};
@@ -73,7 +75,7 @@ impl Sessions {
         let source: Source<Session> = Arc::new(move || {
             let opener = Arc::clone(&opener);
             Box::pin(async move {
-                let session = opener.open().await.map_err(|error| error.of_login("no session"))?;
+                let session = opener.open().await.map_err(|error| error.summarized("no session"))?;
                 Ok(Arc::new(Token::new(session, None)))
             })
         });
@@ -82,7 +84,7 @@ impl Sessions {
 
     /// Opens a session, unless there is one.
     pub(super) async fn open(&self, deadline: Instant) -> Result<(), Error> {
-        self.tokens.current(deadline).await.map(drop)
+        self.tokens.current(deadline).await.map(drop).map_err(|failed| failed.error)
     }
 
     /// Sends a request. If the target refuses the session, sends it once more in a new one.
@@ -92,21 +94,29 @@ impl Sessions {
         if !self.renew_on.contains(&answer.status.as_u16()) {
             return Ok(answer);
         }
-        match call.logged_in(self.tokens.replace(&session, call.deadline).await)? {
-            Some(session) => session.value.send(sender, request, call).await,
-            None => Ok(answer),
+        let is_discarded = self.tokens.discard(&session);
+        // A redirect also follows a form that the target has processed.
+        if answer.status.is_redirection() && !call.is_repeatable {
+            return Ok(answer);
         }
+        if !is_discarded {
+            return Err(call.postponed(answer.status));
+        }
+        let session = call.logged_in(self.tokens.current(call.deadline).await)?;
+        session.value.send(sender, request, call).await
     }
 }
 
 impl Opener {
-    async fn open(&self) -> Result<Session, Error> {
+    async fn open(&self) -> Result<Session, LoginError> {
         // A second session does no harm.
         let mut call = Call::new(true, Instant::now() + TIMEOUT);
-        let answer = self.sender.send(self.request.clone(), &mut call).await?;
+        let answer = self.sender.send(self.request.clone(), &mut call).await;
+        let answer = answer.map_err(|error| LoginError { error, is_refused: call.refused_with.is_some() })?;
         // The login of a form ends with a redirect.
         if !answer.status.is_success() && !answer.status.is_redirection() {
-            return Err(Error::NotSent(answer.status.to_string()));
+            let error = Error::NotSent(answer.status.to_string());
+            return Err(LoginError { error, is_refused: refuses_login(answer.status) });
         }
         let mut headers = HeaderMap::new();
         for name in &self.kept_headers {
@@ -116,7 +126,9 @@ impl Opener {
             headers.insert(name, value);
         }
         let session = Session { headers, cookies: self.keeps_cookies.then(Mutex::default) };
-        session.take_cookies(&answer);
+        if let Some(mut cookies) = session.cookies() {
+            cookies.update(&answer.headers, self.request.uri().path(), Timestamp::now());
+        }
         Ok(session)
     }
 }
@@ -124,15 +136,18 @@ impl Opener {
 impl Session {
     async fn send(&self, sender: &Sender, mut request: Prepared, call: &mut Call) -> Result<Answer, Error> {
         self.add_to(request.headers_mut(), call);
-        sender.send(request, call).await.inspect(|answer| self.take_cookies(answer))
+        let uri = request.uri().clone();
+        let mut answer = sender.send(request, call).await?;
+        self.take_from(&mut answer, uri.path(), call);
+        Ok(answer)
     }
 
     fn add_to(&self, headers: &mut HeaderMap, call: &mut Call) {
-        let mut note = |value: &str| call.tokens.extend((value.len() >= SHORTEST_SECRET).then(|| value.to_owned()));
         headers.extend(self.headers.clone());
-        self.headers.values().filter_map(|value| value.to_str().ok()).for_each(&mut note);
-        let Some(cookies) = self.cookies() else { return };
-        cookies.iter().for_each(|(_, value)| note(value));
+        note_secrets(self.headers.values().filter_map(|value| value.to_str().ok()), call);
+        let Some(mut cookies) = self.cookies() else { return };
+        cookies.remove_expired(Timestamp::now());
+        note_secrets(cookies.iter().map(|(_, value)| value), call);
         let others = headers.get_all(COOKIE).iter().filter_map(|line| line.to_str().ok()).map(str::to_owned);
         let all: Vec<String> = cookies.iter().map(|(name, value)| format!("{name}={value}")).chain(others).collect();
         if let Some(line) = headers::secret(&all.join("; ")).filter(|line| !line.is_empty()) {
@@ -140,14 +155,28 @@ impl Session {
         }
     }
 
-    fn take_cookies(&self, answer: &Answer) {
+    /// Keeps the cookies of the answer from a path. Removes the headers of the session from it, since they are secrets.
+    fn take_from(&self, answer: &mut Answer, path: &str, call: &mut Call) {
+        for name in self.headers.keys() {
+            note_secrets(answer.headers.get_all(name).iter().filter_map(|value| value.to_str().ok()), call);
+            answer.headers.remove(name);
+        }
         if let Some(mut cookies) = self.cookies() {
-            cookies.update(&answer.headers);
+            cookies.update(&answer.headers, path, Timestamp::now());
+            note_secrets(cookies.iter().map(|(_, value)| value), call);
         }
     }
 
     fn cookies(&self) -> Option<MutexGuard<'_, Cookies>> {
         Some(self.cookies.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+fn note_secrets<'v>(values: impl Iterator<Item = &'v str>, call: &mut Call) {
+    for value in values.filter(|value| value.len() >= SHORTEST_SECRET) {
+        if !call.tokens.iter().any(|known| known == value) {
+            call.tokens.push(value.to_owned());
+        }
     }
 }
 

@@ -7,10 +7,17 @@ use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
 
 use crate::BoxFuture;
-use crate::client::error::Error;
+use crate::client::error::{Error, LoginError};
 
 /// The time after a failure in which requests that need a token fail without asking again.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
+
+/// The time without a login after the credentials were refused. It doubles with each refusal, since systems lock a user
+/// after a few wrong passwords.
+const REFUSAL_PAUSE: Duration = Duration::from_secs(30);
+
+/// The limit of that time.
+const LONGEST_REFUSAL_PAUSE: Duration = Duration::from_secs(15 * 60);
 
 /// The time after a failure in which a token that is still valid is not renewed.
 const RENEWAL_PAUSE: Duration = Duration::from_secs(10);
@@ -21,11 +28,13 @@ const REPLACEMENT_PAUSE: Duration = Duration::from_secs(10);
 /// A function that requests a new token. It must end within a bounded time.
 pub(super) type Source<T> = Arc<dyn Fn() -> BoxFuture<'static, Outcome<T>> + Send + Sync>;
 
-type Outcome<T> = Result<Arc<Token<T>>, Error>;
+type Outcome<T> = Result<Arc<Token<T>>, LoginError>;
 
 /// A token with its life.
 pub(super) struct Token<T> {
     pub(super) value: T,
+    /// Whether another client has obtained the token. It can have ended long ago, so its refusal proves nothing.
+    pub(super) is_inherited: bool,
     /// The time when a new token is requested in the background, and the time when this one expires. A token without
     /// them is used until the target refuses it.
     times: Option<(Instant, Instant)>,
@@ -41,7 +50,9 @@ struct State<T> {
     current: Option<Arc<Token<T>>>,
     /// The running request for a token. Its result arrives here.
     running: Option<watch::Receiver<Option<Outcome<T>>>>,
-    failure: Option<(Instant, Error)>,
+    failure: Option<(Instant, LoginError)>,
+    /// The pause after the latest refusal. It is zero if a login has succeeded since.
+    refusal_pause: Duration,
     replaced: Option<Instant>,
 }
 
@@ -49,7 +60,7 @@ impl<T> Token<T> {
     pub(super) fn new(value: T, life: Option<Duration>) -> Self {
         let now = Instant::now();
         let times = life.and_then(|life| Some((now.checked_add(life * 4 / 5)?, now.checked_add(life)?)));
-        Self { value, times }
+        Self { value, is_inherited: false, times }
     }
 
     fn is_expired(&self, now: Instant) -> bool {
@@ -63,7 +74,8 @@ impl<T> Token<T> {
 
 impl<T: Send + Sync + 'static> Tokens<T> {
     pub(super) fn new(source: Source<T>) -> Self {
-        let state = State { current: None, running: None, failure: None, replaced: None };
+        let state =
+            State { current: None, running: None, failure: None, refusal_pause: Duration::ZERO, replaced: None };
         Self { source, state: Arc::new(Mutex::new(state)) }
     }
 
@@ -87,24 +99,18 @@ impl<T: Send + Sync + 'static> Tokens<T> {
         wait(new, deadline).await
     }
 
-    /// Returns a token for a request whose token was refused by the target. Returns `None` if the refused token is
-    /// itself a recent replacement.
-    pub(super) async fn replace(
-        &self,
-        refused: &Arc<Token<T>>,
-        deadline: Instant,
-    ) -> Result<Option<Arc<Token<T>>>, Error> {
-        {
-            let mut state = self.state();
-            if state.current.as_ref().is_some_and(|current| Arc::ptr_eq(current, refused)) {
-                if state.replaced.is_some_and(|at| at.elapsed() < REPLACEMENT_PAUSE) {
-                    return Ok(None);
-                }
-                state.replaced = Some(Instant::now());
-                state.current = None;
+    /// Gives up a token that the target has refused, so that the next request gets another one. Returns `false` and keeps
+    /// the token if it is itself a recent replacement.
+    pub(super) fn discard(&self, refused: &Arc<Token<T>>) -> bool {
+        let mut state = self.state();
+        if state.current.as_ref().is_some_and(|current| Arc::ptr_eq(current, refused)) {
+            if state.replaced.is_some_and(|at| at.elapsed() < REPLACEMENT_PAUSE) {
+                return false;
             }
+            state.replaced = Some(Instant::now());
+            state.current = None;
         }
-        self.current(deadline).await.map(Some)
+        true
     }
 
     /// Requests a new token, or joins the running request. It is independent of the requests that wait for it.
@@ -116,14 +122,7 @@ impl<T: Send + Sync + 'static> Tokens<T> {
         let (request, shared) = ((self.source)(), Arc::clone(&self.state));
         tokio::spawn(async move {
             let outcome = request.await;
-            {
-                let mut state = lock(&shared);
-                state.running = None;
-                state.failure = outcome.as_ref().err().map(|error| (Instant::now(), error.clone()));
-                if let Ok(token) = &outcome {
-                    state.current = Some(Arc::clone(token));
-                }
-            }
+            lock(&shared).finish(&outcome);
             sender.send_replace(Some(outcome));
         });
         state.running = Some(receiver.clone());
@@ -136,8 +135,26 @@ impl<T: Send + Sync + 'static> Tokens<T> {
 }
 
 impl<T> State<T> {
-    fn recent_failure(&self, pause: Duration) -> Option<Error> {
-        self.failure.as_ref().filter(|(at, _)| at.elapsed() < pause).map(|(_, error)| error.clone())
+    fn finish(&mut self, outcome: &Outcome<T>) {
+        self.running = None;
+        self.failure = outcome.as_ref().err().map(|error| (Instant::now(), error.clone()));
+        match outcome {
+            Ok(token) => {
+                self.current = Some(Arc::clone(token));
+                self.refusal_pause = Duration::ZERO;
+                self.replaced.take_if(|_| token.is_inherited);
+            }
+            Err(error) if error.is_refused => {
+                self.refusal_pause = (self.refusal_pause * 2).clamp(REFUSAL_PAUSE, LONGEST_REFUSAL_PAUSE);
+            }
+            Err(_) => {}
+        }
+    }
+
+    /// Returns the latest failure during this pause, or during the longer one after a refusal.
+    fn recent_failure(&self, pause: Duration) -> Option<LoginError> {
+        let (at, error) = self.failure.as_ref()?;
+        (at.elapsed() < if error.is_refused { self.refusal_pause } else { pause }).then(|| error.clone())
     }
 }
 
@@ -148,9 +165,9 @@ fn lock<T>(state: &Mutex<State<T>>) -> MutexGuard<'_, State<T>> {
 async fn wait<T>(mut new: watch::Receiver<Option<Outcome<T>>>, deadline: Instant) -> Outcome<T> {
     let outcome = match timeout_at(deadline, new.wait_for(Option::is_some)).await {
         Ok(outcome) => outcome.ok().and_then(|outcome| outcome.clone()),
-        Err(_) => return Err(Error::NotSent("no login before the timeout".to_owned())),
+        Err(_) => return Err(Error::NotSent("no login before the timeout".to_owned()).into()),
     };
-    outcome.unwrap_or_else(|| Err(Error::NotSent("the login was canceled".to_owned())))
+    outcome.unwrap_or_else(|| Err(Error::NotSent("the login was canceled".to_owned()).into()))
 }
 
 #[cfg(test)]
@@ -173,7 +190,7 @@ mod tests {
             Box::pin(async move {
                 sleep(Duration::from_secs(1)).await;
                 if fails && number.is_multiple_of(2) {
-                    return Err(Error::NotSent("down".to_owned()));
+                    return Err(Error::NotSent("down".to_owned()).into());
                 }
                 Ok(Arc::new(Token::new(number, Some(LIFE))))
             })
@@ -236,12 +253,28 @@ mod tests {
     async fn a_refused_token_is_replaced_once() {
         let (tokens, count) = tokens(false);
         let first = tokens.current(soon()).await.ok().unwrap();
-        let replaced = join_all((0..20).map(|_| tokens.replace(&first, soon()))).await;
-        let second = replaced.into_iter().last().unwrap().ok().flatten().unwrap();
-        assert!(Arc::ptr_eq(&second, &tokens.replace(&first, soon()).await.ok().flatten().unwrap()));
-        assert!(tokens.replace(&second, soon()).await.ok().unwrap().is_none(), "the target refuses every token");
+        assert!((0..20).all(|_| tokens.discard(&first)));
+        let second = tokens.current(soon()).await.ok().unwrap();
+        assert!(tokens.discard(&first));
+        assert!(!tokens.discard(&second), "the target refuses every token");
+        assert!(Arc::ptr_eq(&second, &tokens.current(soon()).await.ok().unwrap()));
         assert_eq!(count.load(Ordering::Relaxed), 2);
         advance(REPLACEMENT_PAUSE).await;
-        assert!(tokens.replace(&second, soon()).await.ok().unwrap().is_some());
+        assert!(tokens.discard(&second));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn pause_after_a_refused_login_doubles_up_to_a_limit() {
+        let (start, attempts) = (Instant::now(), Arc::new(Mutex::new(Vec::new())));
+        let shared = Arc::clone(&attempts);
+        let tokens = Tokens::<()>::new(Arc::new(move || {
+            shared.lock().unwrap().push(start.elapsed().as_secs());
+            Box::pin(async { Err(LoginError { error: Error::NotSent("wrong".to_owned()), is_refused: true }) })
+        }));
+        for _ in 0..3000 {
+            assert!(tokens.current(soon()).await.is_err_and(|error| error.is_refused));
+            advance(Duration::from_secs(1)).await;
+        }
+        assert_eq!(*attempts.lock().unwrap(), [0, 30, 90, 210, 450, 930, 1830, 2730]);
     }
 }

@@ -3,14 +3,16 @@
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 
+use axum::Router;
 use futures_util::future::join_all;
+use tokio::sync::Notify;
 
-use crate::broker::variable;
+use crate::broker::{soon, variable};
 use crate::gateway::bus::Gateway;
 use crate::gateway::participant::{Participant, Reaction, Seen, json};
 use crate::program::trunkline;
 
-use super::setup::{reason, settings, start_with};
+use super::setup::{reason, serve, settings, start_with};
 
 const CALL: &str = "call: { http: { target: t, path: /x }, timeout: 3s }";
 const FILE_STORE: &str = "store: { path: store.redb }";
@@ -114,6 +116,35 @@ async fn instances_share_one_rotation() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn stop_waits_until_a_running_renewal_is_stored() {
+    let (asked, released) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
+    let shared = (Arc::clone(&asked), Arc::clone(&released));
+    // The endpoint answers once.
+    let (endpoint, _server) = serve(Router::new().fallback(move || {
+        let (asked, released) = shared.clone();
+        async move {
+            asked.notify_one();
+            released.notified().await;
+            r#"{"access_token":"late","refresh_token":"second"}"#
+        }
+    }))
+    .await;
+    let (target, folder) = (Participant::start(|_| json(200, "{}")).await, tempfile::tempdir().expect("a folder"));
+    let oauth = format!("oauth: {{ token_url: '{endpoint}', grant: refresh_token, refresh_token: first }}");
+    let store = format!("store: {{ path: '{}' }}", folder.path().join("store.redb").display());
+    let settings = settings(&target.url, &oauth) + &store;
+    let bus = start_with(&settings, &CALL.replace("3s", "100ms")).await;
+    assert_ne!(bus.post("/r", &[], "{}").await.status, 200);
+    soon("the renewal", asked.notified()).await;
+    bus.daemon.signal("-TERM");
+    bus.daemon.logged("stopped; ").await;
+    released.notify_one();
+    assert_eq!(bus.daemon.ended().await, Some(0));
+    assert_eq!(start_with(&settings, CALL).await.post("/r", &[], "{}").await.status, 200);
+    assert_eq!(header(&target.seen("/x")[0], "authorization"), "Bearer late");
+}
+
 #[tokio::test]
 async fn refresh_grant_needs_a_store() {
     let (provider, folder) = (Provider::start().await, tempfile::tempdir().expect("a folder"));
@@ -197,9 +228,55 @@ on_error: { retry: { immediate: 0, delayed: [] }, breaker: { pause: 200ms } }
         }
         bus.daemon.reports("the pause", |report| report.to_string().contains("it answers with status 401")).await;
         is_valid.store(true, SeqCst);
+        bus.reload(&[("trunkline.yaml", &settings.replace(": bus", ": corrected").replace(": token", ": corrected"))])
+            .await;
         for _ in 0..3 {
             bus.next("out").await;
         }
         bus.is_empty("r.dlq").await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn outage_of_the_token_endpoint_is_no_refused_login() {
+    let target = Participant::start(|_| json(503, "{}")).await;
+    let keys = format!("pause_on: [401], oauth: {{ token_url: '{}/token', client_id: bus }}", target.url);
+    let route = format!(
+        "from: {{ amqp: {{ queue: r }} }}\nsteps: [{CALL}]\non_error: {{ retry: {{ immediate: 0, delayed: [] }} }}"
+    );
+    let settings = settings(&target.url, &keys) + FILE_STORE;
+    let bus = Gateway::start(&[("trunkline.yaml", &settings), ("routes/r.yaml", &route)]).await;
+    bus.publish("r", "1", "{}").await;
+    let reason = reason(&bus).await;
+    assert!(reason.contains("503 Service Unavailable") && !reason.contains("status 401"), "{reason}");
+}
+
+#[test]
+fn pause_on_refuses_statuses_of_requests_that_may_be_processed() {
+    for (status, is_allowed) in [(302, false), (429, true), (500, false), (502, false), (503, true), (504, false)] {
+        let url = "https://example.com".to_owned();
+        let target = trunkline::config::http::Target { url, pause_on: vec![status], ..Default::default() };
+        let error = target.connect(".".as_ref()).err();
+        assert_eq!(error.is_some_and(|error| error.contains("may have processed")), !is_allowed, "{status}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn secrets_of_a_session_do_not_reach_routes() {
+    let token = ("x-auth-token", "token-of-the-session");
+    let target = Participant::start(move |seen| match seen.body.as_str() {
+        "2" => Some((400, vec![("set-cookie", "id=the-second-cookie")], "bus hunter2 the-second-cookie".to_owned())),
+        _ => Some((200, vec![token, ("set-cookie", "id=the-first-cookie"), ("x-other", "kept")], "{}".to_owned())),
+    })
+    .await;
+    for headers in ["{}", "{ Content-Type: application/x-www-form-urlencoded }"] {
+        let login = format!("path: /login, headers: {headers}, body: {{ user: bus, password: hunter2 }}");
+        let keys = format!("session: {{ {login}, keep: [x-auth-token, cookies] }}");
+        let step = "call: { http: { target: t, path: /x }, merge: $reply_headers }";
+        let bus = start_with(&settings(&target.url, &keys), step).await;
+        let seen_by_route = bus.post("/r", &[], "1").await.body;
+        assert!(seen_by_route.contains("kept") && !seen_by_route.contains(token.1), "{seen_by_route}");
+        bus.post("/r", &[], "2").await;
+        assert_eq!(reason(&bus).await, "t answered with status 400: bus *** ***");
     }
 }

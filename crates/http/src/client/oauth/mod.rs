@@ -93,11 +93,11 @@ impl Login {
         let source: Source<HeaderValue> = Arc::new(move || {
             let (endpoint, rotation) = shared.clone();
             Box::pin(async move {
-                let issued = match rotation {
+                let access = match rotation {
                     Some(rotation) => rotation.next(&endpoint).await,
-                    None => endpoint.issue(None).await,
+                    None => endpoint.issue(None).await.access,
                 };
-                issued.and_then(|issued| endpoint.token(&issued)).map(Arc::new).map_err(|error| endpoint.named(error))
+                access.and_then(|access| endpoint.token(&access)).map(Arc::new).map_err(|error| endpoint.named(error))
             })
         });
         Ok(Self { tokens: Tokens::new(source), header, rotation })
@@ -105,6 +105,11 @@ impl Login {
 
     pub(super) fn use_vault(&self, vault: &Arc<dyn Vault>) {
         self.rotation.iter().for_each(|rotation| rotation.use_vault(vault));
+    }
+
+    /// Whether other clients can renew this login, too.
+    pub(super) fn is_shared(&self) -> bool {
+        self.rotation.is_some()
     }
 
     /// Whether the login needs a vault and has none.

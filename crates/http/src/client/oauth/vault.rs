@@ -7,8 +7,12 @@ use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundK
 use ring::hmac;
 use ring::rand::{SecureRandom, SystemRandom};
 use serde::{Deserialize, Serialize};
+use tokio_util::task::TaskTracker;
 
 use crate::BoxFuture;
+
+/// The most access tokens in a record. The oldest one makes room.
+const MOST_ACCESS_TOKENS: usize = 16;
 
 /// The version and the value of a record.
 type Versioned = (u64, Vec<u8>);
@@ -26,16 +30,41 @@ pub trait Vault: Send + Sync {
         version: Option<u64>,
         value: Vec<u8>,
     ) -> BoxFuture<'a, Result<bool, String>>;
+
+    /// Returns the tracker of the renewals whose tokens are not written yet. Close it and wait for it before the vault
+    /// ends. No renewal begins after it is closed.
+    fn renewals(&self) -> &TaskTracker;
 }
 
 /// The current tokens of a login.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) refresh_token: String,
-    /// The access token with the time at which it expires, if that is known.
-    pub(super) access_token: Option<(String, Option<SystemTime>)>,
+    /// The latest access token for each purpose, the oldest first.
+    pub(super) access_tokens: Vec<StoredAccess>,
     /// The number of the client that uses the refresh token now, and the time after which others may try.
     pub(super) lease: Option<(u64, SystemTime)>,
+}
+
+/// An access token in a record.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct StoredAccess {
+    /// The digest of the endpoint, the client and the scope. Only clients with the same one may use the token.
+    pub(super) purpose: String,
+    pub(super) token: String,
+    /// The time at which it expires, if that is known.
+    pub(super) end: Option<SystemTime>,
+}
+
+impl Record {
+    /// Replaces the access token with the same purpose.
+    pub(super) fn keep(&mut self, access: StoredAccess) {
+        self.access_tokens.retain(|known| known.purpose != access.purpose);
+        if self.access_tokens.len() >= MOST_ACCESS_TOKENS {
+            self.access_tokens.remove(0);
+        }
+        self.access_tokens.push(access);
+    }
 }
 
 /// The record of one login. Its name and its key are derived from the first refresh token, which only the settings have.
@@ -54,11 +83,17 @@ impl Slot {
         Self { vault, name: hex::encode(derive("name")), key: derive("key"), first_token: first_token.to_owned() }
     }
 
+    pub(super) fn renewals(&self) -> &TaskTracker {
+        self.vault.renewals()
+    }
+
     /// Returns the version and the record. Before the first write, the record has the first refresh token.
     pub(super) async fn read(&self) -> Result<(Option<u64>, Record), String> {
         match self.vault.read(&self.name).await? {
             Some((version, sealed)) => Ok((Some(version), self.open(sealed).ok_or("the stored login cannot be read")?)),
-            None => Ok((None, Record { refresh_token: self.first_token.clone(), access_token: None, lease: None })),
+            None => {
+                Ok((None, Record { refresh_token: self.first_token.clone(), access_tokens: Vec::new(), lease: None }))
+            }
         }
     }
 

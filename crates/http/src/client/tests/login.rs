@@ -106,6 +106,8 @@ async fn errors_of_the_endpoint_show_no_secret() {
         (response("200 OK", r#"{"token_type":"mac","access_token":"very+geheim"}"#), "bearer"),
         (response("200 OK", r#"{"access_token":["very+geheim"]}"#), "no access token"),
         (response("200 OK", r#"{"access_token":"very+geheim\n"}"#), "invalid"),
+        (response("200 OK", r#"{"token_type":"DPoP","access_token":"very+geheim"}"#), "bearer"),
+        (response("200 OK", r#"{"ok":false,"error":"invalid_refresh_token"}"#), "(invalid_refresh_token)"),
         (response("302 Found", "very+geheim"), "302 Found"),
     ] {
         let server = Server::start(move |_| Reply::Send(answer.clone())).await;
@@ -113,6 +115,23 @@ async fn errors_of_the_endpoint_show_no_secret() {
         assert!(matches!(&error, Error::NotSent(reason) if reason.contains(expected)), "{error}");
         assert!(!format!("{error} {error:?}").contains("geheim"), "{error}");
         assert_eq!(token_requests(&server).len(), server.requests().len());
+    }
+}
+
+#[tokio::test]
+async fn only_wrong_credentials_count_as_a_refused_login() {
+    for (status, code, is_refused) in [
+        ("401 Unauthorized", "", true),
+        ("403 Forbidden", "", true),
+        ("400 Bad Request", "invalid_grant", true),
+        ("200 OK", "invalid_client", true),
+        ("429 Too Many Requests", "", false),
+        ("503 Service Unavailable", "temporarily_unavailable", false),
+    ] {
+        let server = Server::start(move |_| Reply::Send(response(status, &format!(r#"{{"error":"{code}"}}"#)))).await;
+        let outcome = logging_in(server.port, Grant::ClientCredentials).call(post("/", "x"), false, LONG).await;
+        assert!(matches!(outcome.answer, Err(Error::NotSent(_))), "{status}");
+        assert_eq!(outcome.refused_with, is_refused.then_some(StatusCode::UNAUTHORIZED), "{status}");
     }
 }
 

@@ -2,10 +2,11 @@
 
 mod guard;
 mod login;
-
 mod proxy;
+mod refresh;
 mod sending;
 mod server;
+mod sessions;
 mod tls;
 
 use std::net::SocketAddr;
