@@ -131,7 +131,7 @@ groups:
         expr: sum by (stream) (increase(trunkline_stream_events_total{outcome="refused"}[10m])) > 0
         labels: { severity: page }
         annotations:
-          summary: "Stream {{ $labels.stream }} has no room for new events. Raise its `bytes`, or shorten its `keep`."
+          summary: "Stream {{ $labels.stream }} has no room for new events. Raise its `bytes`."
       - alert: TrunklineQueueFillsUp
         expr: max by (route, queue) (trunkline_queue_filled_ratio) > 0.8
         for: 5m

@@ -151,6 +151,7 @@ pub(super) async fn accept(
     if push::is_foreign(&caller, &values) {
         return refuse(problem(StatusCode::FORBIDDEN, "A visitor may use only their own conversation"));
     }
+    push::count_bytes(entrance, now, &caller, request, body.len(), access).await?;
     if let Some(response) = handshake::challenge(request, now, &caller, &body) {
         return Ok(response);
     }

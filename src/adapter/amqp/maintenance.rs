@@ -40,6 +40,8 @@ pub(crate) struct Pinned {
 pub(crate) enum MoveError {
     #[error("the queue `{0}` refuses messages, probably because it is full")]
     Full(Text),
+    #[error("a message in `{0}` has a signature that no signing key of this command verifies")]
+    Unverified(Text),
     #[error(transparent)]
     Broker(#[from] EndpointError),
 }
@@ -126,11 +128,12 @@ impl Maintenance {
     }
 
     /// Moves the messages that a queue has now, in order, and returns their number. `forward` returns the new queue and
-    /// form of each one. A message is acknowledged after the broker has confirmed its copy.
+    /// form of each one. A message is acknowledged after the broker has confirmed its copy. If `forward` fails,
+    /// the message and all later ones stay in the queue.
     pub(crate) async fn transfer(
         &self,
         queue: &str,
-        forward: impl Fn(Delivery) -> (Text, Message),
+        forward: impl Fn(Delivery) -> Result<(Text, Message), MoveError>,
     ) -> Result<u64, MoveError> {
         let Some(Count { messages: waiting, .. }) = self.count(queue).await? else { return Ok(0) };
         let channel = self.channel().await?;
@@ -164,13 +167,12 @@ impl Maintenance {
         &self,
         channel: &Channel,
         batch: Vec<Delivery>,
-        forward: &impl Fn(Delivery) -> (Text, Message),
+        forward: &impl Fn(Delivery) -> Result<(Text, Message), MoveError>,
     ) -> Result<(), MoveError> {
         let mandatory = BasicPublishOptions { mandatory: true, ..BasicPublishOptions::default() };
         let mut sent = Vec::new();
-        for delivery in batch {
-            let tag = delivery.tag;
-            let (to, Message { headers, properties, body }) = forward(delivery);
+        let copies = batch.into_iter().map(|delivery| Ok((delivery.tag, forward(delivery)?)));
+        for (tag, (to, Message { headers, properties, body })) in copies.collect::<Result<Vec<_>, MoveError>>()? {
             let properties = to_lapin(&properties, &headers, self.frame_max()).map_err(refused)?;
             let publish =
                 channel.basic_publish("".into(), short("queue", &to).map_err(refused)?, mandatory, &body, properties);

@@ -12,10 +12,25 @@ use super::{Error, Migration};
 /// The types of exchanges that route to a queue regardless of its name and of other bindings.
 const PLAIN_EXCHANGES: [&str; 4] = ["direct", "topic", "fanout", "headers"];
 
+/// Converts an integer to one type of AMQP, if it fits.
+type Width = fn(i64) -> Option<Field>;
+
+const I8: Width = |number| number.try_into().ok().map(Field::I8);
+const U8: Width = |number| number.try_into().ok().map(Field::U8);
+const I16: Width = |number| number.try_into().ok().map(Field::I16);
+const U16: Width = |number| number.try_into().ok().map(Field::U16);
+const I32: Width = |number| number.try_into().ok().map(Field::I32);
+const U32: Width = |number| number.try_into().ok().map(Field::U32);
+
+/// The ways in which clients write integers: with the first type that fits, or else with 64 bits.
+const WIDTHS: [&[Width]; 8] =
+    [&[], &[I32], &[I16, I32], &[I8, I16, I32], &[I8, I16, U16, I32, U32], &[U32], &[U16, U32], &[U8, U16, U32]];
+
 impl Migration<'_> {
     /// Returns the bindings of a queue, without that of the default exchange.
     pub(super) async fn bindings(&self, queue: &str) -> Result<Vec<BindingFacts>, Error> {
-        let mut bindings = self.api.bindings_of_queue(self.amqp.virtual_host(), queue).await?.unwrap_or_default();
+        let answer = self.api.bindings_of_queue(self.amqp.virtual_host(), queue).await?;
+        let mut bindings = self.of_queue(queue, answer).await?.unwrap_or_default();
         bindings.retain(|binding| !binding.source.is_empty());
         Ok(bindings)
     }
@@ -40,16 +55,16 @@ impl Migration<'_> {
     /// Moves these bindings of a queue.
     pub(super) async fn rebind(&self, bindings: &[BindingFacts], from: &Text, to: &Text) -> Result<(), Error> {
         for facts in bindings {
-            let binding = |queue: &Text, integer| Binding {
+            let binding = |queue: &Text, widths: &[Width]| Binding {
                 queue: queue.clone(),
                 exchange: Text::from(facts.source.as_str()),
                 routing_key: Text::from(facts.routing_key.as_str()),
-                arguments: table(&facts.arguments, integer),
+                arguments: table(&facts.arguments, widths),
             };
             // The API does not show the width of an integer. Routing ignores it, but removing a binding does not.
-            let mut old = vec![binding(from, Field::I64), binding(from, narrow)];
+            let mut old = WIDTHS.map(|widths| binding(from, widths)).to_vec();
             old.dedup();
-            self.broker.rebind(&binding(to, Field::I64), &old).await?;
+            self.broker.rebind(&binding(to, &[]), &old).await?;
         }
         if !bindings.is_empty() {
             output::say(&format!("moved {} from `{from}` to `{to}`", output::count(bindings.len(), "binding")));
@@ -66,18 +81,14 @@ impl Migration<'_> {
     }
 }
 
-/// Returns an integer with 32 bits if it fits, as most clients write it.
-fn narrow(number: i64) -> Field {
-    i32::try_from(number).map_or(Field::I64(number), Field::I32)
-}
-
 /// Converts the arguments of a binding. The parser of JSON limits their depth.
-fn table(arguments: &Value, integer: fn(i64) -> Field) -> Headers {
+fn table(arguments: &Value, widths: &[Width]) -> Headers {
     let members = arguments.as_object().into_iter().flatten();
-    members.map(|(name, value)| (Text::from(name.as_str()), field(value, integer))).collect()
+    members.map(|(name, value)| (Text::from(name.as_str()), field(value, widths))).collect()
 }
 
-fn field(value: &Value, integer: fn(i64) -> Field) -> Field {
+fn field(value: &Value, widths: &[Width]) -> Field {
+    let integer = |number| widths.iter().find_map(|width| width(number)).unwrap_or(Field::I64(number));
     match value {
         Value::Null => Field::Void,
         Value::Bool(flag) => Field::Bool(*flag),
@@ -85,7 +96,7 @@ fn field(value: &Value, integer: fn(i64) -> Field) -> Field {
             number.as_i64().map_or_else(|| Field::F64(number.as_f64().unwrap_or_default()), integer)
         }
         Value::String(text) => Field::text(text.as_str()),
-        Value::Array(items) => Field::Array(items.iter().map(|item| field(item, integer)).collect()),
-        Value::Object(_) => Field::Table(table(value, integer)),
+        Value::Array(items) => Field::Array(items.iter().map(|item| field(item, widths)).collect()),
+        Value::Object(_) => Field::Table(table(value, widths)),
     }
 }

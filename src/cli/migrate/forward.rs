@@ -2,6 +2,7 @@
 
 use std::time::SystemTime;
 
+use crate::adapter::amqp::MoveError;
 use crate::adapter::wire;
 use crate::cli::output;
 use crate::endpoint::Delivery;
@@ -15,6 +16,8 @@ use crate::route::{Origin, Plan, dead_letter};
 pub(super) struct Forwarder<'a> {
     pub(super) plan: &'a Plan,
     pub(super) signer: &'a Signer,
+    /// Whether a message with an invalid signature is moved, although it then loses its control headers.
+    pub(super) moves_unverified: bool,
     pub(super) frame_max: usize,
     pub(super) from: &'a Text,
     pub(super) to: &'a Text,
@@ -23,18 +26,25 @@ pub(super) struct Forwarder<'a> {
 
 impl Forwarder<'_> {
     /// Returns the queue for a message, and its copy. A message that cannot be copied faithfully becomes a dead letter.
-    pub(super) fn forward(&self, mut delivery: Delivery) -> (Text, Message) {
+    ///
+    /// # Errors
+    /// The message has an invalid signature, so the bus probably has another key than this command.
+    pub(super) fn forward(&self, mut delivery: Delivery) -> Result<(Text, Message), MoveError> {
         // The counts of deliveries belong to the old queue.
         delivery.message.headers.retain(|name, _| !(names::is_broker_trace(name) && name.ends_with("-count")));
         if let Some(report) = delivery.message.headers.remove(names::UNREADABLE) {
             let reason = format!("unreadable message: {}", report.as_str().unwrap_or_default());
-            return self.dead_letter(delivery, Kind::Syntax, reason);
+            return Ok(self.dead_letter(delivery, Kind::Syntax, reason));
+        }
+        let is_signed = delivery.message.headers.contains_key(names::SIGNATURE);
+        if is_signed && !self.moves_unverified && !self.signer.accepts(&delivery.message) {
+            return Err(MoveError::Unverified(self.from.clone()));
         }
         let copy = self.with_origin(delivery.clone());
-        match wire::check(&copy.properties, &copy.headers, self.frame_max) {
+        Ok(match wire::check(&copy.properties, &copy.headers, self.frame_max) {
             Ok(()) => (self.to.clone(), copy),
             Err(error) => self.dead_letter(delivery, Kind::Limit, format!("the message cannot be migrated: {error}")),
-        }
+        })
     }
 
     /// Saves the facts that another publish would lose in signed headers, as for a retry: the address, the user and `CC`.

@@ -5,6 +5,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use crate::adapter::amqp::Pinned;
+use crate::adapter::management::QueueLoad;
 use crate::message::Text;
 
 use super::survey::Job;
@@ -28,7 +29,8 @@ impl Migration<'_> {
                 return Err(Error::Refused { reason: format!("the queue `{queue}` has a consumer"), remedy });
             }
         }
-        let connections = self.api.connections(self.amqp.virtual_host()).await?.unwrap_or_default();
+        let connections = self.api.connections(self.amqp.virtual_host()).await?;
+        let connections = connections.ok_or_else(|| Error::unknown_to_api("the virtual host"))?;
         match connections.iter().find(|one| one.user == self.amqp.user() && one.client_name() == Some(BUS)) {
             Some(bus) => Err(Error::Refused { reason: format!("a bus is connected: {}", bus.name), remedy }),
             None => Ok(()),
@@ -44,13 +46,19 @@ impl Migration<'_> {
         Ok(names.filter(is_wait_queue).map(Text::from).collect())
     }
 
+    /// Returns the load of a queue, if it exists.
+    async fn load(&self, queue: &str) -> Result<Option<QueueLoad>, Error> {
+        self.of_queue(queue, self.api.queue_load(self.amqp.virtual_host(), queue).await?).await
+    }
+
     /// Refuses to continue while a message can leave a wait queue.
     pub(super) async fn require_pinned(&self, pinned: &[(Text, Pinned)]) -> Result<(), Error> {
         for (queue, pin) in pinned {
-            let load = self.api.queue_load(self.amqp.virtual_host(), queue).await?.unwrap_or_default();
+            let load = self.load(queue).await?.unwrap_or_default();
             if !self.broker.is_empty(queue).await? || load.messages_dlx > 0 || !pin.holds() {
                 let reason = format!("messages of `{queue}` could return during the migration");
-                return Err(Error::Refused { reason, remedy: "wait until they have returned" });
+                let remedy = "wait until they have returned, which takes three minutes after a kill of the broker";
+                return Err(Error::Refused { reason, remedy });
             }
         }
         Ok(())
@@ -61,7 +69,7 @@ impl Migration<'_> {
         let deadline = Instant::now() + STATISTICS_TIMEOUT;
         for queue in queues.clone() {
             // AMQP counts only the messages that are ready.
-            while let Some(load) = self.api.queue_load(self.amqp.virtual_host(), queue).await?
+            while let Some(load) = self.load(queue).await?
                 && (load.messages_unacknowledged > 0 || load.messages_dlx > 0)
             {
                 if Instant::now() > deadline {

@@ -45,6 +45,10 @@ pub(super) struct Options {
     /// needed to find all bindings.
     #[arg(long, value_name = "URL")]
     management: Option<String>,
+    /// Also move messages whose signature no signing key verifies. They lose their control headers, such as their
+    /// caller and their attempts.
+    #[arg(long)]
+    move_unverified: bool,
 }
 
 /// Reasons why a migration has stopped.
@@ -63,6 +67,13 @@ enum Error {
     Refused { reason: String, remedy: &'static str },
 }
 
+impl Error {
+    fn unknown_to_api(subject: &str) -> Self {
+        let reason = format!("{subject} is unknown to the management API");
+        Self::Refused { reason, remedy: "use the API of the same broker, and check the path in its URL" }
+    }
+}
+
 impl From<MoveError> for Error {
     fn from(error: MoveError) -> Self {
         match error {
@@ -70,6 +81,11 @@ impl From<MoveError> for Error {
             full @ MoveError::Full(_) => Self::Refused {
                 reason: full.to_string(),
                 remedy: "start the bus, and let it process a part of the queue",
+            },
+            unverified @ MoveError::Unverified(_) => Self::Refused {
+                reason: unverified.to_string(),
+                remedy: "use the `broker.signing_keys` of the bus, or its broker password if it has none; \
+                    if the signature is forged or its key is gone, add `--move-unverified`",
             },
         }
     }
@@ -83,6 +99,9 @@ struct Migration<'a> {
     broker: Maintenance,
     api: Management,
     signer: Signer,
+    /// Whether the signing key is the password of the broker's user.
+    signs_with_password: bool,
+    moves_unverified: bool,
 }
 
 pub(super) fn run(dir: &Path, asked: &Options) -> Result<Exit, Exit> {
@@ -100,7 +119,7 @@ pub(super) fn run(dir: &Path, asked: &Options) -> Result<Exit, Exit> {
         return Err(output::misuse("only the management API knows all bindings of a queue", Some(hint)));
     };
     let done = broker_session::at_broker(async {
-        let migration = Migration::open(dir, &project, plan, connection, management).await?;
+        let migration = Migration::open(dir, &project, plan, connection, management, asked.move_unverified).await?;
         let end = if asked.yes { migration.migrate().await } else { migration.describe().await };
         migration.broker.close().await;
         end
@@ -121,12 +140,34 @@ impl<'a> Migration<'a> {
         plan: &'a Plan,
         connection: &Connection,
         management: &str,
+        moves_unverified: bool,
     ) -> Result<Self, Error> {
         let settings = connection.adapter(dir)?;
         let api = Management::new(management)?.with_certificates(&settings);
         let amqp = Amqp::new(settings)?;
         let (broker, signer) = (amqp.maintenance().await?, Signer::new(amqp.secrets()));
-        Ok(Self { project, plan, amqp, broker, api, signer })
+        let signs_with_password = connection.signing_keys.is_empty();
+        Ok(Self { project, plan, amqp, broker, api, signer, signs_with_password, moves_unverified })
+    }
+
+    /// Warns if the signing key depends on the account with which the command runs.
+    fn warn_of_password(&self) {
+        if self.signs_with_password {
+            output::say(&format!(
+                "warning: without `broker.signing_keys`, this command signs with the password of `{}`; \
+                if the bus has another key or password, moved messages lose their exchange and routing key",
+                self.amqp.user()
+            ));
+        }
+    }
+
+    /// Returns the management API's answer about a queue. Refuses to continue if only AMQP finds the queue, because
+    /// its bindings and messages would count as absent.
+    async fn of_queue<T>(&self, queue: &str, answer: Option<T>) -> Result<Option<T>, Error> {
+        if answer.is_none() && self.broker.count(queue).await?.is_some() {
+            return Err(Error::unknown_to_api(&format!("the queue `{queue}`")));
+        }
+        Ok(answer)
     }
 
     /// Prints the changes that a migration would make.
@@ -137,6 +178,7 @@ impl<'a> Migration<'a> {
         }
         let conditions = jobs.iter().any(survey::Job::replaces).then(|| format!("{CONDITIONS}\n"));
         output::data(&jobs.iter().map(ToString::to_string).chain(conditions).collect::<String>());
+        self.warn_of_password();
         output::say("nothing has changed; `--yes` migrates");
         Ok(Exit::Invalid)
     }

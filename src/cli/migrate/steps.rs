@@ -39,6 +39,7 @@ impl Migration<'_> {
             return Ok(self.nothing_to_do());
         }
         output::data(&jobs.iter().map(ToString::to_string).collect::<String>());
+        self.warn_of_password();
         let old: Vec<&Job<'_>> = jobs.iter().filter(|job| job.replaces()).collect();
         let mut lost = 0;
         let mut pinned = Vec::new();
@@ -155,7 +156,8 @@ impl Migration<'_> {
 
     async fn transfer(&self, (from, to): Way<'_>) -> Result<u64, Error> {
         let (plan, signer, frame_max) = (self.plan, &self.signer, self.broker.frame_max());
-        let forwarder = Forwarder { plan, signer, frame_max, from, to, time: SystemTime::now() };
+        let moves_unverified = self.moves_unverified;
+        let forwarder = Forwarder { plan, signer, moves_unverified, frame_max, from, to, time: SystemTime::now() };
         let moved = self.broker.transfer(from, |delivery| forwarder.forward(delivery)).await?;
         if moved > 0 {
             let moved = output::count(usize::try_from(moved).unwrap_or(usize::MAX), "message");

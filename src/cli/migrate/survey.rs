@@ -94,9 +94,7 @@ impl<'a> Migration<'a> {
             return refuse("is a stream or deletes itself, so it cannot be emptied", "give the route another queue");
         }
         let facts = self.api.queue_load(self.amqp.virtual_host(), name).await?;
-        let Some(facts) = facts else {
-            return refuse("is unknown to the management API", "use the API of the same broker");
-        };
+        let facts = facts.ok_or_else(|| Error::unknown_to_api(&format!("the queue `{name}`")))?;
         let limit = queue.arguments.get(MAX_LENGTH_BYTES).and_then(Field::as_i64);
         if limit.is_some_and(|limit| facts.message_bytes > limit.unsigned_abs()) {
             return refuse("has more bytes than the new one takes", "increase `queues.bytes`, or let the bus empty it");

@@ -1,16 +1,19 @@
 //! Compiles streams and visitors for the gateway, and checks them against the other settings and the routes.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+
+use url::Url;
 
 use crate::connector::Connector;
 use crate::connector::stream::StreamDriver;
 use crate::diagnostic::yaml::Spanned;
 use crate::diagnostic::{Diagnostic, SourceFile, codes, did_you_mean};
 use crate::endpoint::external::Driver;
-use crate::gateway::push::{Endpoint, Push, Start, StreamDoor};
+use crate::gateway::push::{Endpoint, Push, REQUEST_BYTES, Start, StreamDoor};
 use crate::route::Plan;
 use crate::route::engine::external::ExternalTarget;
 use crate::route::kind::stream::StreamAppend;
@@ -56,7 +59,7 @@ impl Http {
     }
 
     fn add_stream(&self, push: &mut Push, name: &str, stream: &Stream) -> Result<(), Mistake> {
-        let Stream { path, listener, callers, allow, keep, bytes, event_bytes } = stream;
+        let Stream { path, listener, callers, allow, keep, bytes, conversation_bytes, event_bytes } = stream;
         require(is_segment(name), "path", "the stream has an invalid name", "use letters, digits, `-`, `.` and `_`")?;
         let hint = "write a path with the segment `{key}`, such as `/chat/{key}/events`";
         require(is_path(path, 1), "path", "this is not the path of a stream", hint)?;
@@ -64,8 +67,13 @@ impl Http {
         if let Some(unknown) = callers.iter().find(|caller| !self.callers.contains_key(*caller)) {
             return Err(mistake("callers", format!("no caller `{unknown}`"), "add it to `http.callers`"));
         }
+        let message = "users of several identity providers can have the same `sub`, and read each other's events";
+        let hint = r#"put `$caller.name` into the keys, and write `allow: '$headers["path-key"] == "\($caller.name):\($caller.claims.sub)"'`"#;
+        require(allow.is_some() || self.providers(callers).len() <= 1, "callers", message, hint)?;
         check_keep(keep.0)?;
         require(bytes > event_bytes, "bytes", "the stream has no room for its largest event", "raise `bytes`")?;
+        let (message, hint) = ("a conversation has no room for the largest event", "raise `conversation_bytes`");
+        require(conversation_bytes > event_bytes, "conversation_bytes", message, hint)?;
         let door = StreamDoor {
             name: name.into(),
             callers: callers.iter().map(|caller| Arc::from(caller.as_str())).collect(),
@@ -74,15 +82,31 @@ impl Http {
         add(push, self.listener_of(listener)?, "path", path, Endpoint::Stream(Arc::new(door)))
     }
 
+    /// Returns the issuers and introspection endpoints of callers. Each one has its own set of subjects.
+    fn providers(&self, callers: &[String]) -> BTreeSet<&String> {
+        let callers = callers.iter().filter_map(|name| self.callers.get(name));
+        let issuers = callers.clone().filter_map(|caller| Some(&caller.jwt.as_ref()?.issuer));
+        issuers.chain(callers.filter_map(|caller| Some(&caller.introspection.as_ref()?.url))).collect()
+    }
+
+    /// Returns the path of a stream as a browser sees it. A proxy can add a prefix, which the listener's `url` has.
+    fn public_path(&self, stream: &Stream) -> String {
+        let listener = self.listener_of(&stream.listener).ok().and_then(|name| self.listeners.get(name));
+        let url = listener.and_then(|listener| Url::parse(listener.url.as_deref()?).ok());
+        [url.as_ref().map_or("", |url| url.path().trim_end_matches('/')), &stream.path].concat()
+    }
+
     fn add_visitor(&self, push: &mut Push, caller: &str, visitor: &Visitor) -> Result<(), Mistake> {
-        let Visitor { path, listener, secrets: _, keep, starts, client, cookie } = visitor;
+        let Visitor { path, listener, secrets: _, keep, starts, daily_bytes, client, cookie } = visitor;
         let listener = self.listener_of(listener)?;
         require(is_path(path, 0), "path", "this is not a fixed path", "write a path such as `/chat/start`")?;
         check_keep(keep.0)?;
         let hint = "write more than 0 for `messages` and `per`";
         require(starts.messages > 0 && !starts.per.0.is_zero(), "starts", "a rate with 0 is not valid", hint)?;
+        require(daily_bytes.0 > REQUEST_BYTES, "daily_bytes", "no request fits", "write more than `1KiB`")?;
+        push.limit_bytes(caller, daily_bytes.0);
         let readable = self.streams.values().filter(|stream| *cookie && stream.callers.iter().any(|it| it == caller));
-        let cookie_paths = readable.map(|stream| stream.path.clone()).collect();
+        let cookie_paths = readable.map(|stream| self.public_path(stream)).collect();
         let start = Start { caller: caller.into(), rate: (*starts).into(), cookie_paths };
         add(push, listener, "path", path, Endpoint::Start(Arc::new(start)))?;
         let Some(path) = client else { return Ok(()) };

@@ -24,7 +24,8 @@ pub struct Stream {
     /// The listener. It can be omitted if there is only one.
     pub listener: Option<String>,
     /// The callers that may read. A visitor reads only the key that is their id. Without `allow`, another caller with a
-    /// token reads only the key that is its claim `sub`, and a caller without a token reads all keys.
+    /// token reads only the key that is its claim `sub`, and a caller without a token reads all keys. Callers of several
+    /// identity providers need `allow`.
     pub callers: Vec<String>,
     /// A jq expression that must return `true` for a reader. It has `$caller`, and the key as `$headers["path-key"]`.
     /// It cannot open other conversations to a visitor.
@@ -34,6 +35,8 @@ pub struct Stream {
     /// The room of all conversations in the store. An event takes about 400 bytes more than its data. At the limit,
     /// new events fail transiently.
     pub bytes: Size,
+    /// The room of one conversation, for its events within `keep`. At the limit, its new events fail permanently.
+    pub conversation_bytes: Size,
     /// The size of the largest event.
     pub event_bytes: Size,
 }
@@ -53,6 +56,8 @@ pub struct Visitor {
     pub keep: Duration,
     /// The number of visitors that one address may create.
     pub starts: Rate,
+    /// The bytes that all visitors of one address may send in a day. A request counts 1 KiB more than its body.
+    pub daily_bytes: Size,
     /// The path at which the bus serves its chat client, such as `/chat/client.js`.
     pub client: Option<String>,
     /// Whether a visitor also gets the token as a cookie, for `EventSource`. Only streams accept the cookie.
@@ -68,6 +73,7 @@ impl Default for Stream {
             allow: None,
             keep: Duration(DAY),
             bytes: Size(256 << 20),
+            conversation_bytes: Size(1 << 20),
             event_bytes: Size(64 << 10),
         }
     }
@@ -81,6 +87,7 @@ impl Default for Visitor {
             secrets: Vec::new(),
             keep: Duration(DAY),
             starts: Rate { messages: 60, per: Duration(HOUR) },
+            daily_bytes: Size(8 << 20),
             client: None,
             cookie: false,
         }
@@ -89,8 +96,9 @@ impl Default for Visitor {
 
 impl Stream {
     pub(super) fn retention(&self, name: &str) -> Retention {
-        let bytes = u64::try_from(self.bytes.0).unwrap_or(u64::MAX);
-        Retention { stream: name.into(), keep: self.keep.0, bytes, event_bytes: self.event_bytes.0 }
+        let [bytes, conversation_bytes] =
+            [self.bytes.0, self.conversation_bytes.0].map(|bytes| u64::try_from(bytes).unwrap_or(u64::MAX));
+        Retention { stream: name.into(), keep: self.keep.0, bytes, conversation_bytes, event_bytes: self.event_bytes.0 }
     }
 }
 

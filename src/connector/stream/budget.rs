@@ -22,6 +22,12 @@ const PORTIONS: u64 = 1024;
 /// The number of periods in the time for which events are kept. Room is free again at most one period after its event.
 const PERIODS: u64 = 16;
 
+/// Returns the end of the period that contains a time. All values are milliseconds.
+pub(super) fn end_of_period(time: u64, keep: u64) -> u64 {
+    let period = (keep / PERIODS).max(1);
+    (time / period + 1).saturating_mul(period)
+}
+
 /// The budget of a stream, as one instance spends it.
 pub(super) struct Budget {
     name: Name,
@@ -54,8 +60,7 @@ impl Budget {
     pub(super) async fn take(&self, store: &dyn Store, bytes: u64, now: SystemTime) -> Result<(), StoreError> {
         let mut portion = self.portion.lock().await;
         if portion.end <= millis(now) {
-            let period = (self.keep / PERIODS).max(1);
-            *portion = Portion { bytes: 0, end: (millis(now) / period + 1).saturating_mul(period) };
+            *portion = Portion { bytes: 0, end: end_of_period(millis(now), self.keep) };
         }
         if portion.bytes < bytes {
             portion.bytes += self.reserve(store, bytes - portion.bytes, portion.end, now).await?;
@@ -75,9 +80,11 @@ impl Budget {
         self.filled.set(used as f64 / self.bytes as f64);
         let granted = needed.max(self.bytes / PORTIONS).min(self.bytes.saturating_sub(used));
         if granted < needed {
-            return Err(StoreError::Full("raise its `bytes`, or shorten its `keep`".to_owned()));
+            return Err(StoreError::Full("raise its `bytes`".to_owned()));
         }
-        *reserved.entry(end.saturating_add(self.keep)).or_default() += granted;
+        // After `keep` was shortened, an event lasts as long as the earlier ones of its conversation.
+        let expiry = reserved.keys().copied().fold(end.saturating_add(self.keep), u64::max);
+        *reserved.entry(expiry).or_default() += granted;
         let until = reserved.keys().last().and_then(|last| UNIX_EPOCH.checked_add(Duration::from_millis(*last)));
         let value = serde_json::json!(reserved).to_string().into();
         let change = Change { name: self.name.clone(), expect, to: Some((value, until)) };

@@ -28,6 +28,8 @@ pub(crate) struct Retention {
     pub(crate) keep: Duration,
     /// The most bytes that all conversations take in the store.
     pub(crate) bytes: u64,
+    /// The most bytes that one conversation takes in the store.
+    pub(crate) conversation_bytes: u64,
     /// The size of the largest event.
     pub(crate) event_bytes: usize,
 }

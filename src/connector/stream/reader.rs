@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::endpoint::store::{Store, StoreError};
 
-use super::records::{Conversation, Event, EventId, load};
+use super::records::{Conversation, Event, EventId, Head, load};
 
 /// The position of one client in a conversation.
 pub(crate) struct Reader {
@@ -68,7 +68,7 @@ impl Reader {
     async fn head(&mut self) -> Result<Option<EventId>, StoreError> {
         if self.head.is_none_or(|head| self.cursor == Cursor::After(head)) {
             let record = load(&*self.store, &self.conversation.head()).await?;
-            self.head = record.and_then(|record| EventId::parse(&record.value));
+            self.head = record.and_then(|record| Head::decode(&record.value)).map(|head| head.last);
         }
         Ok(self.head)
     }

@@ -2,10 +2,11 @@
 //!
 //! | record | space | key | value |
 //! | --- | --- | --- | --- |
-//! | head | `stream/NAME` | the key | the id of the last event |
+//! | head | `stream/NAME` | the key | the id of the last event, a line break, and the bytes of the events by expiry |
 //! | event | `stream-event/NAME` | the key and the id | the type, a line break, and the data |
 //! | marker | `stream-marker/NAME` | a digest of the key and the request's id | nothing |
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::SystemTime;
 
@@ -29,6 +30,13 @@ pub(crate) struct EventId {
     pub(super) epoch: u64,
     /// The position in the conversation, from 1. The id with 0 is the cursor before the first event.
     pub(super) number: u64,
+}
+
+/// The state of a conversation.
+pub(super) struct Head {
+    pub(super) last: EventId,
+    /// The bytes of its events, by the end of the period in which they expire, in milliseconds since 1970.
+    pub(super) bytes: BTreeMap<u64, u64>,
 }
 
 /// The content of an event.
@@ -78,6 +86,18 @@ impl EventId {
 impl fmt::Display for EventId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}-{}", self.epoch, self.number)
+    }
+}
+
+impl Head {
+    pub(super) fn encode(&self) -> Bytes {
+        format!("{}\n{}", self.last, serde_json::json!(self.bytes)).into()
+    }
+
+    pub(super) fn decode(record: &[u8]) -> Option<Self> {
+        let mut lines = record.split(|byte| *byte == b'\n');
+        let last = EventId::parse(lines.next()?)?;
+        Some(Self { last, bytes: lines.next().and_then(|line| serde_json::from_slice(line).ok()).unwrap_or_default() })
     }
 }
 

@@ -14,7 +14,7 @@ use crate::endpoint::{BoxFuture, ExternalOperation, ExternalRequest, Refusal, Sy
 use crate::message::{Class, Kind, Message, Text, Value};
 
 use super::budget::Budget;
-use super::records::{EventId, load};
+use super::records::{EventId, Head, load};
 use super::*;
 
 const HOUR: Duration = Duration::from_secs(3600);
@@ -37,7 +37,7 @@ impl Host for Bus {
 }
 
 fn retention(bytes: u64) -> Retention {
-    Retention { stream: "chat".into(), keep: HOUR, bytes, event_bytes: 100 }
+    Retention { stream: "chat".into(), keep: HOUR, bytes, conversation_bytes: 1 << 20, event_bytes: 100 }
 }
 
 fn driver() -> StreamDriver {
@@ -77,7 +77,7 @@ impl Bus {
 
     async fn id(&self, key: &str, number: u64) -> EventId {
         let head = load(&*self.store, &conversation(key).head()).await.unwrap().unwrap();
-        EventId { number, ..EventId::parse(&head.value).unwrap() }
+        EventId { number, ..Head::decode(&head.value).unwrap().last }
     }
 
     async fn expire(&self, name: Name) {
@@ -188,4 +188,41 @@ async fn instances_share_a_budget_that_returns_with_time() {
         assert!(matches!(budgets[0].take(&*bus.store, 1, time).await, Err(StoreError::Full(_))));
     }
     budgets[1].take(&*bus.store, 10_240, now + HOUR + HOUR / 16).await.unwrap();
+}
+
+#[tokio::test]
+async fn full_conversation_fails_permanently_and_alone() {
+    let limited = || StreamDriver::new(Retention { conversation_bytes: 800, ..retention(1 << 20) });
+    let (bus, driver) = (Bus::new(), limited());
+    let [first, second, third] = [1, 2, 3].map(|number| bus.send(&driver, "a", number));
+    try_join_all([first, second]).await.unwrap();
+    for refused in [third, bus.send(&limited(), "a", 4)] {
+        let refusal = refused.await.unwrap_err();
+        assert_eq!((refusal.class, refusal.kind), (Class::Permanent, Kind::Limit));
+    }
+    bus.send(&driver, "a", 2).await.expect("a duplicate needs no room");
+    bus.send(&driver, "b", 3).await.expect("another conversation has room");
+    assert_eq!(read(&mut bus.reader("a", None)).await, ["1", "2"]);
+}
+
+#[tokio::test]
+async fn expired_events_leave_their_room_to_the_conversation() {
+    let bus = Bus::new();
+    let head = Head { last: EventId::random(), bytes: [(1, 1 << 20)].into() };
+    let full = [Change { name: conversation("a").head(), expect: Expect::Nothing, to: Some((head.encode(), None)) }];
+    assert!(bus.store.commit(&full, WhenFull::Pass, SystemTime::now()).await.unwrap());
+    bus.send(&driver(), "a", 1).await.unwrap();
+    assert_eq!(read(&mut bus.reader("a", None)).await, ["1"]);
+}
+
+#[tokio::test]
+async fn shorter_keep_lets_no_event_expire_before_an_earlier_one() {
+    let (bus, brief) = (Bus::new(), Retention { keep: HOUR / 60, ..retention(1 << 20) });
+    bus.send(&driver(), "a", 1).await.unwrap();
+    bus.send(&StreamDriver::new(brief.clone()), "a", 2).await.unwrap();
+    let (second, later) = (conversation("a").event(bus.id("a", 2).await), SystemTime::now() + HOUR / 2);
+    assert!(bus.store.load(&second, later).await.unwrap().is_some());
+    // Both instances have reserved a portion of 1 KiB, which lasts as long as their events.
+    let taken = Budget::new(&brief, Gauge::noop()).take(&*bus.store, (1 << 20) - 1024, later).await;
+    assert!(matches!(taken, Err(StoreError::Full(_))));
 }

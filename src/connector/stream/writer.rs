@@ -4,7 +4,7 @@
 //! time. So the events of one run keep the order of its steps, and only other instances can cause a conflict.
 
 use std::collections::hash_map::Entry;
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::future::ready;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
@@ -19,11 +19,12 @@ use crate::endpoint::store::{Change, Expect, Name, Store, StoreError, WhenFull};
 use crate::endpoint::{BoxFuture, EndpointError, ExternalRequest, Refusal};
 use crate::message::{Class, Kind, Message, Text, Value};
 use crate::route::kind::stream::StreamAppend;
+use crate::route::notation::{as_millis, millis};
 use crate::telemetry::stream::WriterMetrics;
 
 use super::Retention;
-use super::budget::Budget;
-use super::records::{Conversation, Event, EventId, load};
+use super::budget::{Budget, end_of_period};
+use super::records::{Conversation, Event, EventId, Head, load};
 
 /// The most events of one commit.
 const TOGETHER: usize = 64;
@@ -50,6 +51,8 @@ struct Pending {
     record: Bytes,
     /// Whether the budget has room for it.
     is_paid: bool,
+    /// Whether the last attempt has left it out, because its conversation is full.
+    is_left_out: bool,
     /// Closed when the request has timed out.
     done: oneshot::Sender<Result<(), Refusal>>,
 }
@@ -112,7 +115,8 @@ impl Writer {
             return Err(permanent(Kind::Limit, format!("the event has {size} bytes, but `event_bytes` is {most}")));
         }
         let (done, outcome) = oneshot::channel();
-        let pending = Pending { marker: conversation.marker(request), record: event.encode(), is_paid: false, done };
+        let (marker, record) = (conversation.marker(request), event.encode());
+        let pending = Pending { marker, record, is_paid: false, is_left_out: false, done };
         match self.waiting().entry(conversation.key.clone()) {
             Entry::Occupied(mut queue) => queue.get_mut().push_back(pending),
             Entry::Vacant(queue) => {
@@ -128,10 +132,18 @@ impl Writer {
         while let Some(mut batch) = self.next_batch(&conversation.key) {
             let outcome = self.insist(&*store, &conversation, &mut batch).await;
             for pending in batch {
+                let outcome = if pending.is_left_out { Err(self.full_conversation()) } else { outcome.clone() };
                 // A request that has timed out is retried, and finds its marker.
-                let _timed_out = pending.done.send(outcome.clone());
+                let _timed_out = pending.done.send(outcome);
             }
         }
+    }
+
+    /// The failure is permanent, so that one conversation cannot pause a route for all others.
+    fn full_conversation(&self) -> Refusal {
+        let most = self.retention.conversation_bytes;
+        let reason = format!("the conversation has no room for the event, because `conversation_bytes` is {most}");
+        Refusal { class: Class::Permanent, kind: Kind::Limit, reason }
     }
 
     /// Takes the next events of a conversation. If there are none, the next event needs a new task.
@@ -180,38 +192,49 @@ impl Writer {
     ) -> Result<bool, StoreError> {
         let name = conversation.head();
         let markers = try_join_all(batch.iter().map(|pending| load(store, &pending.marker)));
-        let (head, markers) = try_join(load(store, &name), markers).await?;
-        let mut last = head.as_ref().and_then(|head| EventId::parse(&head.value)).unwrap_or_else(EventId::random);
+        let (stored, markers) = try_join(load(store, &name), markers).await?;
+        let head = stored.as_ref().and_then(|stored| Head::decode(&stored.value));
+        let mut head = head.unwrap_or_else(|| Head { last: EventId::random(), bytes: BTreeMap::new() });
         let now = SystemTime::now();
-        let until = now.checked_add(self.retention.keep);
-        let (mut changes, mut requests) = (Vec::new(), HashSet::new());
+        // Readers rely on events expiring in their order, and the head last, even if `keep` was shortened.
+        let until = now.checked_add(self.retention.keep).max(stored.as_ref().and_then(|stored| stored.until));
+        let expiry = end_of_period(millis(until.unwrap_or(now)), as_millis(self.retention.keep));
+        head.bytes.retain(|expiry, _| *expiry > millis(now));
+        let (mut changes, mut requests, mut duplicates) = (Vec::new(), HashSet::new(), 0);
         for (pending, marker) in batch.iter_mut().zip(markers) {
-            if marker.is_some() || !requests.insert(pending.marker.clone()) {
+            pending.is_left_out = false;
+            if marker.is_some() || requests.contains(&pending.marker) {
+                duplicates += 1;
                 continue;
             }
-            last = last.next();
             let record = |name, expect, value| Change { name, expect, to: Some((value, until)) };
-            let event = record(conversation.event(last), Expect::Anything, pending.record.clone());
+            let event = record(conversation.event(head.last.next()), Expect::Anything, pending.record.clone());
             let marker = record(pending.marker.clone(), Expect::Nothing, Bytes::new());
+            // Any event can be the only one of its conversation, so each one pays for a head.
+            let names = [&name, &event.name, &marker.name].map(|name| OVERHEAD + name.space.len() + name.key.len());
+            let bytes = (names.iter().sum::<usize>() + pending.record.len()) as u64;
+            if head.bytes.values().copied().fold(bytes, u64::saturating_add) > self.retention.conversation_bytes {
+                pending.is_left_out = true;
+                continue;
+            }
             if !pending.is_paid {
-                // Any event can be the only one of its conversation, so each one pays for a head.
-                let names = [&name, &event.name, &marker.name].map(|name| OVERHEAD + name.space.len() + name.key.len());
-                self.budget.take(store, (names.iter().sum::<usize>() + pending.record.len()) as u64, now).await?;
+                self.budget.take(store, bytes, now).await?;
                 pending.is_paid = true;
             }
+            head.last = head.last.next();
+            *head.bytes.entry(expiry).or_default() += bytes;
+            requests.insert(pending.marker.clone());
             changes.extend([event, marker]);
         }
         if !changes.is_empty() {
-            let expect = head.as_ref().map_or(Expect::Nothing, |head| Expect::Version(head.version));
-            // The head outlives all its events, even if `keep` was shortened.
-            let until = until.max(head.and_then(|head| head.until));
-            changes.push(Change { name, expect, to: Some((last.to_string().into(), until)) });
+            let expect = stored.map_or(Expect::Nothing, |stored| Expect::Version(stored.version));
+            changes.push(Change { name, expect, to: Some((head.encode(), until)) });
             if !store.commit(&changes, WhenFull::Refuse, now).await? {
                 return Ok(false);
             }
         }
         self.metrics.stored.increment(requests.len() as u64);
-        self.metrics.duplicate.increment((batch.len() - requests.len()) as u64);
+        self.metrics.duplicate.increment(duplicates);
         Ok(true)
     }
 

@@ -44,10 +44,11 @@
    * Waits before the next attempt: longer after each failure, and at least as long as the bus asks.
    * @param {number} failures
    * @param {Response} [response]
+   * @param {number} [retry] The pause that a stream has asked for.
    */
-  function backOff(failures, response) {
+  function backOff(failures, response, retry = 0) {
     const own = Math.min(PAUSES.first * 2 ** failures, PAUSES.longest) * (1 - Math.random() / 2);
-    return sleep(Math.max(own, 1000 * (Number(response?.headers.get('retry-after')) || 0)));
+    return sleep(Math.max(own, retry, 1000 * (Number(response?.headers.get('retry-after')) || 0)));
   }
 
   /**
@@ -90,23 +91,30 @@
   }
 
   /**
-   * Reads server-sent events as the bus writes them. Calls `onData` for each chunk, even a comment.
+   * Reads server-sent events as the bus writes them. Calls `onData` for each chunk, even a comment, and `onRetry` with
+   * the pause before the next request.
    * @param {ReadableStream<Uint8Array>} body
    * @param {() => void} onData
+   * @param {(pause: number) => void} onRetry
    * @returns {AsyncGenerator<ServerEvent>}
    */
-  async function* serverEvents(body, onData) {
+  async function* serverEvents(body, onData, onRetry) {
     const [reader, decoder] = [body.getReader(), new TextDecoder()];
+    /** The fields of the event that is being read. @type {Map<string, string>} */
+    const fields = new Map();
     let rest = '';
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
       onData();
-      const blocks = (rest + decoder.decode(chunk.value, { stream: true })).split('\n\n');
-      rest = blocks.pop() ?? '';
-      for (const block of blocks) {
-        const lines = block.split('\n');
-        const field = (/** @type {string} */ name) => lines.find((line) => line.startsWith(name))?.slice(name.length);
-        const data = field('data: ');
-        if (data !== undefined) yield { id: field('id: '), type: field('event: ') ?? 'message', data };
+      const lines = (rest + decoder.decode(chunk.value, { stream: true })).split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines) {
+        const [, name, value] = /^(\w+): (.*)$/s.exec(line) ?? [];
+        if (name === 'retry') onRetry(Number(value) || 0);
+        else if (name) fields.set(name, value);
+        if (line) continue;
+        const data = fields.get('data');
+        if (data !== undefined) yield { id: fields.get('id'), type: fields.get('event') ?? 'message', data };
+        fields.clear();
       }
     }
   }
@@ -120,6 +128,8 @@
     #outbox = Promise.resolve();
     /** The conversation that is being read, and the id of its last event. */
     #cursor = { conversation: '', id: '' };
+    /** The pause that the last stream has asked for, in milliseconds. */
+    #retry = 0;
 
     get exists() {
       return this.#known() !== undefined;
@@ -140,7 +150,7 @@
         const response = await this.#read(onEvent, () => onState(true)).catch(() => undefined);
         onState(false);
         if (Date.now() - began > PAUSES.longest) failures = 0;
-        await backOff(failures, response);
+        await backOff(failures, response, this.#retry);
       }
     }
 
@@ -176,7 +186,7 @@
         const headers = this.#cursor.id ? { 'last-event-id': this.#cursor.id } : undefined;
         const response = await this.#fetch(visitor, options.events, { headers, signal: request.signal });
         if (!response.ok || !response.body) return response;
-        for await (const event of serverEvents(response.body, onData)) {
+        for await (const event of serverEvents(response.body, onData, (pause) => (this.#retry = pause))) {
           this.#cursor.id = event.id ?? this.#cursor.id;
           onEvent(event);
         }

@@ -16,7 +16,7 @@ static TAG: LazyLock<String> = LazyLock::new(|| format!("\"{:.16}\"", digest(SCR
 
 /// Returns the script, unless the browser has this version.
 pub(super) fn script(head: &Parts) -> Response {
-    let mut response = match head.headers.get(IF_NONE_MATCH).is_some_and(|known| known == TAG.as_str()) {
+    let mut response = match is_known(head) {
         true => empty(StatusCode::NOT_MODIFIED),
         false => with(StatusCode::OK, Some("text/javascript; charset=utf-8"), SCRIPT),
     };
@@ -25,4 +25,10 @@ pub(super) fn script(head: &Parts) -> Response {
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("max-age=300"));
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     response
+}
+
+/// Whether the browser has this version. A proxy that compresses the script makes its tag weak.
+fn is_known(head: &Parts) -> bool {
+    let lists = head.headers.get_all(IF_NONE_MATCH).iter().filter_map(|list| list.to_str().ok());
+    lists.flat_map(|list| list.split(',')).any(|tag| tag.trim().trim_start_matches("W/") == TAG.as_str())
 }

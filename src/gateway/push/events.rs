@@ -1,6 +1,5 @@
 //! The request for a stream: decides whether the caller may read the conversation, and opens the response.
 
-use std::future::pending;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -29,6 +28,8 @@ use super::{KEY, visitors};
 
 /// The header with the id of the last event that the client has.
 const LAST_EVENT_ID: &str = "last-event-id";
+/// The time after which a reader proves its permission again, even if its token has no expiry. It may be revoked.
+const LONGEST_LIFETIME: Duration = Duration::from_secs(3600);
 
 /// The entrance of a stream.
 pub(crate) struct StreamDoor {
@@ -104,21 +105,16 @@ fn allows(allow: &Embedded, caller: Value, key: &str) -> bool {
     matches!(allow.only(&Value::Null, &variables, &Limits::default()), Ok(Ok(Value::Bool(true))))
 }
 
-/// Returns the time until the token of a caller expires, if it does.
-fn lifetime(caller: &Caller) -> Option<Duration> {
-    let expiry = Duration::try_from_secs_f64(caller.claims.get("exp").and_then(Json::as_f64)?).ok()?;
-    Some(expiry.saturating_sub(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()))
+/// Returns the time for which a stream of this caller stays open. It ends when the token expires, or earlier.
+fn lifetime(caller: &Caller) -> Duration {
+    let expiry = caller.claims.get("exp").and_then(Json::as_f64).and_then(|exp| Duration::try_from_secs_f64(exp).ok());
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    expiry.map_or(LONGEST_LIFETIME, |expiry| expiry.saturating_sub(now).min(LONGEST_LIFETIME))
 }
 
-/// Waits until the caller must prove its permission again: its token has expired, or the settings were reloaded.
-async fn end_of_permission(lifetime: Option<Duration>, replaced: CancellationToken) {
-    let expired = async {
-        match lifetime {
-            Some(lifetime) => tokio::time::sleep(lifetime).await,
-            None => pending().await,
-        }
-    };
-    replaced.run_until_cancelled(expired).await;
+/// Waits until the caller must prove its permission again: the stream has expired, or the settings were reloaded.
+async fn end_of_permission(lifetime: Duration, replaced: CancellationToken) {
+    replaced.run_until_cancelled(tokio::time::sleep(lifetime)).await;
 }
 
 /// Asks the client to connect again later. `EventSource` would give up after any other status than 200.
@@ -140,7 +136,35 @@ fn as_events(mut response: Response) -> Response {
 mod tests {
     use serde_json::json;
 
+    use crate::diagnostic::SourceFile;
+    use crate::diagnostic::yaml::Spanned;
+    use crate::transform::lang::Tables;
+
     use super::*;
+
+    #[test]
+    fn stream_ends_with_its_token_or_after_an_hour() {
+        for (claims, expected) in [
+            (json!({ "sub": "ada" }), LONGEST_LIFETIME),
+            (json!({ "exp": 1e12 }), LONGEST_LIFETIME),
+            (json!({ "exp": 1 }), Duration::ZERO),
+        ] {
+            let caller = Caller { name: "users".into(), roles: Vec::new(), claims, delivery_id: None };
+            assert_eq!(lifetime(&caller), expected, "{caller:?}");
+        }
+    }
+
+    #[test]
+    fn key_with_the_name_of_the_caller_separates_equal_subjects() {
+        let source = r#"$headers["path-key"] == "\($caller.name):\($caller.claims.sub)""#;
+        let written = Spanned { value: source.to_owned(), span: 0..source.len() };
+        let allow = Embedded::compile(&SourceFile::new("allow", source), &written, &Tables::new()).ok();
+        let stream = StreamDoor { name: "chat".into(), callers: Vec::new(), allow };
+        let peer = Peer { address: [127, 0, 0, 1].into(), is_secure: false, certificate_names: Arc::default() };
+        let caller =
+            Caller { name: "shop".into(), roles: Vec::new(), claims: json!({ "sub": "1" }), delivery_id: None };
+        assert_eq!(["shop:1", "partner:1", "1"].map(|key| stream.may_read(&caller, &peer, key)), [true, false, false]);
+    }
 
     #[test]
     fn user_with_a_token_reads_only_their_own_key_by_default() {

@@ -1,4 +1,6 @@
 //! The body of an open stream: server-sent events.
+//!
+//! Only an event ends with a blank line. Some clients would report an empty event for any other one.
 
 use std::time::Duration;
 
@@ -43,7 +45,7 @@ impl Feed {
                 Err(_) => spread(SHORT_PAUSE),
             };
             if timeout(wait, self.subscription.woken()).await.is_err() {
-                return Bytes::from_static(b":\n\n");
+                return Bytes::from_static(b":\n");
             }
         }
     }
@@ -64,7 +66,7 @@ impl Feed {
 
 /// Returns the field that sets the pause before the client connects again.
 pub(super) fn retry(pause: Duration) -> Bytes {
-    format!("retry: {}\n\n", spread(pause).as_millis()).into()
+    format!("retry: {}\n", spread(pause).as_millis()).into()
 }
 
 /// Shortens a pause by up to a half, so that the streams that were opened or closed together do not act together.

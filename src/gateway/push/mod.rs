@@ -19,15 +19,20 @@ use crate::telemetry::http::Access;
 use super::{Door, Now, cors};
 
 pub(crate) use events::StreamDoor;
-pub(crate) use visitors::Start;
-pub(super) use visitors::is_foreign;
+pub(crate) use visitors::{REQUEST_BYTES, Start};
+pub(super) use visitors::{count_bytes, is_foreign};
 
 /// The name of the value in a path that is the key of a conversation.
 const KEY: &str = "key";
 
-/// The paths of streams and visitors, by listener.
+/// The paths of streams and visitors, and the limits of visitors.
 #[derive(Default)]
-pub struct Push(BTreeMap<String, Router<Endpoint>>);
+pub struct Push {
+    /// The paths by listener.
+    paths: BTreeMap<String, Router<Endpoint>>,
+    /// The bytes that the visitors of one address may send in a day, by caller.
+    daily_bytes: BTreeMap<String, usize>,
+}
 
 /// The purpose of a path.
 pub(crate) enum Endpoint {
@@ -48,12 +53,17 @@ impl Endpoint {
 impl Push {
     /// Adds a path to a listener. Returns `false` if the path is taken.
     pub(crate) fn add(&mut self, listener: &str, path: &str, endpoint: Endpoint) -> bool {
-        self.0.entry(listener.to_owned()).or_default().insert(path, endpoint).is_ok()
+        self.paths.entry(listener.to_owned()).or_default().insert(path, endpoint).is_ok()
+    }
+
+    /// Sets the bytes that a caller's visitors may send from one address in a day.
+    pub(crate) fn limit_bytes(&mut self, caller: &str, daily_bytes: usize) {
+        self.daily_bytes.insert(caller.to_owned(), daily_bytes);
     }
 
     /// Returns the endpoint of a request, and the encoded key in its path.
     pub(crate) fn find<'a>(&'a self, listener: &str, method: &str, path: &'a str) -> Option<(&'a Endpoint, &'a str)> {
-        let found = self.0.get(listener)?.at(path).ok().filter(|found| found.value.method() == method)?;
+        let found = self.paths.get(listener)?.at(path).ok().filter(|found| found.value.method() == method)?;
         Some((found.value, found.params.get(KEY).unwrap_or_default()))
     }
 }

@@ -1,18 +1,18 @@
-//! Anonymous visitors: their start, their cookie, and the limit to their own conversation.
+//! Anonymous visitors: their start, their cookie, their quota of bytes, and the limit to their own conversation.
 
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
-use http::header::{AUTHORIZATION, CACHE_CONTROL, COOKIE, HeaderValue, SET_COOKIE};
+use http::header::{AUTHORIZATION, CACHE_CONTROL, CONTENT_ENCODING, COOKIE, HeaderValue, SET_COOKIE};
 use http::{HeaderMap, StatusCode};
 use serde_json::json;
 use trunkline_http::callers::Caller;
 use trunkline_http::callers::visitor::{self, Visitor};
 use trunkline_http::rate::Rate;
-use trunkline_http::server::{self, Peer, Response};
+use trunkline_http::server::{self, Peer, Request, Response};
 
 use crate::gateway::answer::{problem, with};
-use crate::gateway::entrance::within_quota;
+use crate::gateway::entrance::{Refused, within_quota};
 use crate::gateway::{Door, Now};
 use crate::telemetry::http::Access;
 
@@ -22,6 +22,11 @@ use super::{KEY, StreamDoor};
 const COOKIE_NAME: &str = "trunkline.visitor";
 /// The name under which the quotas count starts. No route has a name with a space.
 const STARTS: &str = "visitor starts";
+/// The name under which the quotas count bytes.
+const BYTES: &str = "visitor bytes";
+/// The bytes that a request counts besides its body: about the overhead of two events in the store.
+pub(crate) const REQUEST_BYTES: usize = 1024;
+const DAY: Duration = Duration::from_secs(24 * 3600);
 
 /// The path that creates the visitors of a caller.
 pub(crate) struct Start {
@@ -69,6 +74,34 @@ impl Start {
         }
         response
     }
+}
+
+/// Counts the request of a visitor towards the `daily_bytes` of its address. A visitor costs nothing, so the limits of
+/// one visitor cannot keep an address from filling a stream.
+pub(in crate::gateway) async fn count_bytes(
+    door: &Door,
+    now: &Now,
+    caller: &Caller,
+    request: &Request,
+    body_bytes: usize,
+    access: &mut Access,
+) -> Result<(), Refused> {
+    let Some(daily_bytes) = caller.visitor().and_then(|_| now.settings.push.daily_bytes.get(&*caller.name)) else {
+        return Ok(());
+    };
+    // A compressed body would count less than it takes in a stream.
+    if request.head.headers.contains_key(CONTENT_ENCODING) {
+        return Err(Box::new(problem(StatusCode::UNSUPPORTED_MEDIA_TYPE, "A visitor may not send an encoded body")));
+    }
+    // At the rate of the requests of this size that fit into a day, each request uses up its share of the day.
+    let events = u32::try_from(daily_bytes / body_bytes.saturating_add(REQUEST_BYTES)).unwrap_or(u32::MAX);
+    if events == 0 {
+        return Err(Box::new(problem(StatusCode::PAYLOAD_TOO_LARGE, "The body is larger than the quota of a day")));
+    }
+    let (rate, sender) = (Rate { events, per: DAY }, format!("{} {}", caller.name, request.peer.network()).into());
+    let quota = door.shared.quotas.take(&sender, BYTES, rate).await;
+    // The response to an accepted request describes the rate of the visitor.
+    quota.retry_after.map_or(Ok(()), |_| within_quota(rate, quota, access))
 }
 
 /// Uses the cookie of a visitor as the bearer token of a request without one.

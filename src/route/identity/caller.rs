@@ -60,9 +60,22 @@ impl Proof {
     }
 
     /// Returns the id of the anonymous visitor that has sent the message to this route, if there is one.
-    pub(crate) fn visitor(&self, message: &Message, route: &str, signer: &Signer) -> Option<&str> {
-        let claims = self.caller(message, route, signer).as_ref().ok()?.get("claims")?;
-        claims.get("sub")?.as_str().filter(|_| claims.get("iss").and_then(Value::as_str) == Some(visitor::ISSUER))
+    ///
+    /// # Errors
+    /// The message names a caller that cannot be verified, and that may thus be a visitor.
+    pub(crate) fn visitor(
+        &self,
+        message: &Message,
+        route: &str,
+        signer: &Signer,
+    ) -> Result<Option<&str>, &'static str> {
+        // The name is removed with an invalid signature, but the claims stay.
+        if ![names::CALLER, names::CALLER_CLAIMS].into_iter().any(|name| message.headers.contains_key(name)) {
+            return Ok(None);
+        }
+        let caller = self.caller(message, route, signer).as_ref().map_err(|reason| *reason)?;
+        let claim = |name: &str| caller.get("claims")?.get(name)?.as_str();
+        Ok(claim("sub").filter(|_| claim("iss") == Some(visitor::ISSUER)))
     }
 }
 

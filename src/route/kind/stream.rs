@@ -78,6 +78,16 @@ impl TargetKeys for StreamTarget {
     }
 }
 
+/// Fails if the sender of the message is a visitor with another conversation, or may be one.
+fn require_permission(run: &Run<'_>, key: &str) -> Result<(), Failure> {
+    let reason = match run.visitor() {
+        Ok(Some(visitor)) if visitor != key => "a visitor may write only to their own conversation".to_owned(),
+        Ok(_) => return Ok(()),
+        Err(reason) => format!("the caller cannot be verified, and may be a visitor: {reason}"),
+    };
+    Err(Failure::permanent(Kind::Permission, reason))
+}
+
 fn is_event_type(text: &str) -> bool {
     (1..=LONGEST_EVENT).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte))
@@ -111,8 +121,8 @@ impl TargetOperation for StreamAppend {
         if !(1..=LONGEST_KEY).contains(&text.len()) {
             return Err(wrong(&format!("one of {}", text.len())));
         }
-        if !self.key.is_constant() && run.visitor().is_some_and(|visitor| visitor != text) {
-            return Err(Failure::permanent(Kind::Permission, "a visitor may write only to their own conversation"));
+        if !self.key.is_constant() {
+            require_permission(run, text)?;
         }
         let event = Value::from(self.event.clone());
         Ok([(Text::borrowed(Self::KEY), key), (Text::borrowed(Self::EVENT), event)].into_iter().collect())

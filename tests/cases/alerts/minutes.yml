@@ -233,4 +233,4 @@ tests:
         alertname: TrunklineStreamFull
         exp_alerts:
           - exp_labels: { severity: page, stream: b }
-            exp_annotations: { summary: "Stream b has no room for new events. Raise its `bytes`, or shorten its `keep`." }
+            exp_annotations: { summary: "Stream b has no room for new events. Raise its `bytes`." }

@@ -128,4 +128,16 @@ withBrowser(async (browser) => {
   await say(phone, 'again');
   await shown(phone, 'You said: again');
   assert.deepEqual(await transcript(phone), turn('again'));
+
+  // At a limit, the client pauses as long as the bus asks.
+  const headers = { 'access-control-allow-origin': shop, 'content-type': 'text/event-stream' };
+  /** @type {number[]} */
+  const attempts = [];
+  await phone.route('**/events', (route) => {
+    attempts.push(Date.now());
+    return route.fulfill({ headers, body: 'retry: 2000\n' });
+  });
+  await phone.reload();
+  while (attempts.length < 2) await phone.waitForResponse('**/events');
+  assert.ok(attempts[1] - attempts[0] >= 1900, `${attempts}`);
 });

@@ -2,6 +2,7 @@
 
 use reqwest::Method;
 
+use crate::broker::{soon, to_queue};
 use crate::runtime::header;
 
 use super::{STAFF, Settings};
@@ -56,6 +57,72 @@ async fn visitor_writes_only_to_their_own_conversation() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn unverifiable_caller_writes_to_no_conversation() {
+    let route = "from: { amqp: { queue: body }, http: { path: /body, callers: [guest] } }
+steps: [to: { stream: { name: chat, key: .to } }]";
+    let bus = Settings::default().start(&[("routes/body.yaml", route)]).await;
+    assert_eq!(bus.visitor().await.post(&bus.address, "/body", r#"{"to":"a"}"#).await, 202);
+    let letter = bus.next("body.dlq").await;
+    let (mut changed, mut unsigned) = (letter.clone(), letter);
+    changed.body = r#"{"to":"b"}"#.into();
+    unsigned.properties.message_id = Some("other".into());
+    let sink = bus.session.sink().await.unwrap();
+    for message in [changed, unsigned] {
+        soon("a confirm", sink.send(&to_queue(&"body".into()), message)).await.unwrap();
+        let letter = bus.next("body.dlq").await;
+        assert_eq!(header(&letter, "trunkline-failure-type"), "permission");
+        assert!(header(&letter, "trunkline-failure-reason").contains("cannot be verified"), "{letter:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn group_of_a_visitor_reaches_their_conversation_by_its_key() {
+    let route = "from: { http: { path: /parts, callers: [guest] } }
+steps:
+  - aggregate: { key: $caller.claims.sub, count: 2, timeout: 1m }
+  - to: { stream: { name: chat, key: $properties.correlation_id } }";
+    let bus = Settings::default().start(&[("routes/parts.yaml", route)]).await;
+    let visitor = bus.visitor().await;
+    for _ in 0..2 {
+        assert_eq!(visitor.post(&bus.address, "/parts", "1").await, 202);
+    }
+    assert_eq!(bus.events(&visitor.id, &visitor.token, None).await.next().await.data, "[1,1]");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn visitors_of_one_address_share_their_daily_bytes() {
+    let (listener, visitor) = ("trusted_proxies: [127.0.0.1/32],", "daily_bytes: 8KiB,");
+    let bus = Settings { listener, visitor, ..Settings::default() }.start(&[]).await;
+    let post = async |header: (&str, &str), bytes: usize| {
+        let bearer = format!("Bearer {}", bus.visitor().await.token);
+        let headers = [header, ("authorization", &bearer)];
+        bus.post("/chat/messages", &headers, &format!("\"{}\"", "x".repeat(bytes - 2))).await.status
+    };
+    let (one, other) = (("x-forwarded-for", "192.0.2.1"), ("x-forwarded-for", "192.0.2.2"));
+    for (header, bytes, status) in [
+        (one, 8 << 10, 413),
+        (one, 3 << 10, 202),
+        (one, 1 << 10, 202),
+        (one, 3 << 10, 429),
+        (one, 1 << 10, 202),
+        (one, 2, 429),
+        (other, 3 << 10, 202),
+        (("content-encoding", "gzip"), 2, 415),
+    ] {
+        assert_eq!(post(header, bytes).await, status, "{header:?} {bytes}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cookie_has_the_path_behind_a_proxy() {
+    let listener = "url: 'https://shop.example/bus/',";
+    let bus = Settings { listener, visitor: "cookie: true,", ..Settings::default() }.start(&[]).await;
+    let start = bus.post("/chat/start", &[], "").await;
+    let path = format!("; Path=/bus/chat/{}/events;", start.json()["conversation"].as_str().unwrap());
+    assert!(start.header("set-cookie").contains(&path), "{}", start.header("set-cookie"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn each_visitor_and_each_address_has_a_quota() {
     let (caller, visitor) = ("rate: { messages: 1, per: 1h },", "starts: { messages: 2, per: 1h },");
     let bus = Settings { listener: "trusted_proxies: [127.0.0.1/32],", caller, visitor, ..Settings::default() };
@@ -103,7 +170,10 @@ async fn browser_keeps_the_client_until_it_changes() {
     let bus = Settings { visitor: "client: /chat/client.js,", ..Settings::default() }.start(&[]).await;
     let script = bus.request(Method::GET, "/chat/client.js", &[], "").await;
     assert_eq!((script.status, script.header("content-type")), (200, "text/javascript; charset=utf-8"));
-    let again = bus.request(Method::GET, "/chat/client.js", &[("if-none-match", script.header("etag"))], "").await;
-    assert_eq!(again.status, 304);
+    let tag = script.header("etag");
+    for (known, status) in [(tag, 304), (&format!("\"old\", W/{tag}"), 304), ("W/\"old\"", 200)] {
+        let again = bus.request(Method::GET, "/chat/client.js", &[("if-none-match", known)], "").await;
+        assert_eq!(again.status, status, "{known}");
+    }
     assert_eq!(bus.post("/chat/start", &[], "").await.header("set-cookie"), "");
 }

@@ -94,7 +94,7 @@ async fn expired_cursor_gets_a_gap() {
 #[tokio::test(flavor = "multi_thread")]
 async fn stalled_client_is_dropped_and_delays_nobody() {
     const EVENTS: usize = 16;
-    let (listener, stream) = ("limits: { body_time: 1s },", "event_bytes: 2MiB,");
+    let (listener, stream) = ("limits: { body_time: 1s },", "event_bytes: 2MiB, conversation_bytes: 32MiB,");
     let bus = Settings { listener, stream, ..Settings::default() }.start(&[]).await;
     let mut stalled = bus.events("a", STAFF, None).await;
     let padding = "x".repeat(1 << 20);
@@ -130,7 +130,19 @@ async fn client_beyond_the_limit_is_asked_to_retry() {
     let _open = bus.events("a", STAFF, None).await;
     let refused = bus.events("a", STAFF, None).await;
     assert_eq!(refused.status(), 200);
-    assert!(refused.response.text().await.unwrap().starts_with("retry: "));
+    let text = refused.response.text().await.unwrap();
+    assert!(text.starts_with("retry: ") && text.lines().count() == 1, "{text:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn idle_stream_sends_no_blank_line() {
+    let bus = Settings::default().start(&[]).await;
+    let (mut events, mut text) = (bus.events("a", STAFF, None).await, String::new());
+    while !text.contains("\n:\n") {
+        let chunk = soon("a heartbeat", events.response.chunk()).await.unwrap().expect("the stream is open");
+        text += str::from_utf8(&chunk).unwrap();
+    }
+    assert!(text.starts_with("retry: ") && !text.contains("\n\n"), "{text:?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

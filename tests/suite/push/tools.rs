@@ -40,9 +40,29 @@ fn wrong_settings_are_reported() {
         ("[guest, staff]", "[guest], allow: '1 +'", "write a condition"),
         ("[guest, staff]", "[guest], keep: 0s", "out of range"),
         ("[guest, staff]", "[guest], listener: side", "no such HTTP listener"),
+        ("[guest, staff]", "[guest], conversation_bytes: 1KiB", "raise `conversation_bytes`"),
+        ("path: /chat/start", "path: /a, daily_bytes: 1KiB", "no request fits"),
         ("the-secret-of-these-tests", "short", "at least 16 bytes"),
     ] {
         assert_refused(&check(&Settings::default().text().replace(right, wrong), NOTICES), words);
+    }
+}
+
+#[test]
+fn stream_with_several_identity_providers_needs_allow() {
+    let settings = |issuer: &str, allow: &str| {
+        let caller = |name: &str, issuer: &str| {
+            format!("    {name}: {{ jwt: {{ issuer: 'https://{issuer}', audience: {name}, algorithms: [RS256] }} }}\n")
+        };
+        let callers = [caller("shop", "a.example"), caller("partner", issuer), "  streams:".to_owned()].concat();
+        let text = Settings { stream: allow, ..Settings::default() }.text();
+        text.replace("  streams:", &callers).replace("[guest, staff]", "[guest, shop, partner]")
+    };
+    assert_refused(&check(&settings("b.example", ""), NOTICES), "several identity providers");
+    let allow = r#"allow: '$headers["path-key"] == "\($caller.name):\($caller.claims.sub)"',"#;
+    for accepted in [settings("a.example", ""), settings("b.example", allow)] {
+        let output = check(&accepted, NOTICES);
+        assert_eq!(output.code, 0, "{output:?}");
     }
 }
 

@@ -21,7 +21,10 @@ impl Run<'_> {
     }
 
     /// Returns the id of the anonymous visitor that has sent the original message, if there is one.
-    pub(crate) fn visitor(&self) -> Option<&str> {
+    ///
+    /// # Errors
+    /// The message names a caller that cannot be verified.
+    pub(crate) fn visitor(&self) -> Result<Option<&str>, &'static str> {
         self.progress.caller().visitor(self.original(), self.route(), self.ports.signer())
     }
 

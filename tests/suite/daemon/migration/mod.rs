@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use trunkline::endpoint::topology::{Binding, Exchange, Topology};
 use trunkline::message::{Field, Message, header_names as names};
+use trunkline::route::ports::signer::Signer;
 
 use crate::broker::{message, until};
 use crate::program::Output;
@@ -44,15 +45,21 @@ async fn a_migration_keeps_messages_and_bindings_or_refuses() {
         threads.spawn(|| runtime.block_on(retries_and_timers_return(&node)));
         threads.spawn(|| runtime.block_on(running_programs_are_refused(&node)));
         threads.spawn(|| runtime.block_on(a_full_queue_interrupts(&node)));
+        threads.spawn(|| runtime.block_on(a_wrong_api_deletes_no_binding(&node)));
+        threads.spawn(|| runtime.block_on(an_unverified_signature_stops_the_command(&node)));
     });
 }
 
 async fn order_is_added_and_removed(node: &Node) {
     let site = node.site("both", ROUTE).await;
-    let arguments = [("level".into(), Field::I32(7))].into();
-    let foreign = Binding { queue: "in".into(), exchange: "theirs".into(), routing_key: "".into(), arguments };
+    let foreign = |level| {
+        let arguments = [("level".into(), level), ("x-match".into(), Field::text("all"))].into();
+        Binding { queue: "in".into(), exchange: "theirs".into(), routing_key: "".into(), arguments }
+    };
+    let levels =
+        [Field::I8(1), Field::U8(2), Field::I16(3), Field::U16(4), Field::U32(5), Field::I64(6), Field::I32(7)];
     let exchanges = vec![Exchange { name: "theirs".into(), kind: "headers".into(), declare: true }];
-    site.declare(&Topology { exchanges, bindings: vec![foreign], ..Topology::default() }).await;
+    site.declare(&Topology { exchanges, bindings: levels.map(foreign).into(), ..Topology::default() }).await;
     let mut forged = message("0", "0");
     forged.properties.user_id = Some("guest".into());
     forged.headers.insert(names::CALLER.into(), Field::text("admin"));
@@ -150,6 +157,33 @@ async fn a_full_queue_interrupts(node: &Node) {
     until("the rest fits", async || site.run("migrate r --yes").code == 0).await;
     bus.stop().await;
     assert_eq!(BTreeSet::from_iter(numbers(&site.delivered(450).await)), (0..450).collect());
+}
+
+async fn a_wrong_api_deletes_no_binding(node: &Node) {
+    let site = node.site("prefix", ROUTE).await;
+    order(&site, ROUTE);
+    site.interrupt("preparing `in`", || {});
+    let is_refused = async || site.migrate_with_wrong_prefix().stderr.contains("is unknown to the management API");
+    // The broker may still hold the lock of the killed command.
+    until("the refusal", is_refused).await;
+    site.send("shop", "order.new", numbered(0..3)).await;
+    expect(&site.run("migrate r --yes"), 0, "moved 1 binding from `in.migration.arrivals` to `in`");
+    assert_eq!(numbers(&site.delivered(3).await), [0, 1, 2]);
+}
+
+async fn an_unverified_signature_stops_the_command(node: &Node) {
+    let site = node.site("keys", ROUTE).await;
+    let mut signed = message("1", "1");
+    signed.headers.insert(names::CALLER.into(), Field::text("shop"));
+    Signer::new(["the key of another bus".to_owned()]).sign(&mut signed);
+    site.send("shop", "order.old", [message("0", "0"), signed, message("2", "2")]).await;
+    order(&site, ROUTE);
+    expect(&site.run("migrate r"), 1, "signs with the password of `guest`");
+    let stopped = site.run("migrate r --yes");
+    expect(&stopped, 2, "a message in `in` has a signature that no signing key of this command verifies");
+    assert!(!stopped.stderr.contains("deleted"), "{stopped:#?}");
+    expect(&site.run("migrate r --yes --move-unverified"), 0, "migrated `r`");
+    assert_eq!(numbers(&site.delivered(3).await), [0, 1, 2]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

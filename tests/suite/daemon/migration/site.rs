@@ -115,6 +115,11 @@ impl Site {
         block_in_place(|| program.env("TRUNKLINE__BROKER__MANAGEMENT", &self.management).run())
     }
 
+    /// Migrates with a URL at which the management API answers every request with 404.
+    pub(super) fn migrate_with_wrong_prefix(&self) -> Output {
+        self.run(&format!("migrate r --yes --management {}/wrong", self.management))
+    }
+
     /// Migrates until the command reports these words. Then causes a fault, and kills the command.
     pub(super) fn interrupt(&self, words: &str, fault: impl FnOnce()) {
         let mut command = Command::new(env!("CARGO_BIN_EXE_trunkline"));
