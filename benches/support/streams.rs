@@ -211,9 +211,13 @@ http:
   callers:
     guest:
       rate: {{ messages: 1000, per: 1s }}
-      visitor: {{ path: /chat/start, secrets: [the-secret-of-this-benchmark], starts: {{ messages: 10000, per: 1s }} }}
+      visitor:
+        path: /chat/start
+        secrets: [the-secret-of-this-benchmark]
+        starts: {{ messages: 10000, per: 1s }}
+        daily_bytes: 256MiB
   streams:
-    chat: {{ path: '/chat/{{key}}/events', callers: [guest] }}"
+    chat: {{ path: '/chat/{{key}}/events', callers: [guest], conversation_bytes: 16MiB }}"
     );
     let turn = "from: { http: { path: /chat/messages, callers: [guest] } }
 steps: [to: { stream: { name: chat, key: $caller.claims.sub } }]";
