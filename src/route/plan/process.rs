@@ -188,19 +188,25 @@ impl Plan {
                 }
             }
             match result {
-                Err(failure)
-                    if attempts <= self.immediate(&failure)
-                        && immediate_retry::can_help(&failure, &delivery.message, ports).await =>
-                {
-                    attempts += 1;
-                }
+                Err(failure) if self.may_retry(attempts, &failure, delivery, ports).await => attempts += 1,
                 result => return Processed { result, attempts },
             }
         }
     }
 
+    /// Whether a failure gets an immediate retry after this many attempts.
+    pub(super) async fn may_retry(
+        &self,
+        attempts: u32,
+        failure: &Failure,
+        delivery: &Delivery,
+        ports: &dyn Ports,
+    ) -> bool {
+        attempts <= self.immediate(failure) && immediate_retry::can_help(failure, &delivery.message, ports).await
+    }
+
     /// Returns the number of immediate retries for a failure. A step with its own retries has already used them.
-    pub(super) fn immediate(&self, failure: &Failure) -> u32 {
+    fn immediate(&self, failure: &Failure) -> u32 {
         let own = failure.step.as_ref().is_some_and(|step| self.own_retries.contains(step));
         if own { 0 } else { self.retries.immediate }
     }
